@@ -57,13 +57,13 @@ pub struct InvariantFinding {
 }
 
 impl InvariantFinding {
-    /// Whether the last conclusive check saw the violation and it has not been resolved.
     /// Whether it only says that a saga is overdue, for which that saga counts as stuck.
     pub fn is_past_deadline(&self) -> bool {
         let name = self.invariant.split_once(':');
-        name.is_some_and(|(_, name)| name == super::saga::stuck::PAST_DEADLINE)
+        name.is_some_and(|(_, name)| name == PAST_DEADLINE)
     }
 
+    /// Whether the last conclusive check saw the violation and it has not been resolved.
     pub fn is_open(&self) -> bool {
         self.state == OPEN
     }
@@ -85,7 +85,7 @@ impl InvariantFinding {
     /// Whether it only says again that one of these sagas is unfinished. A repair would close it,
     /// but only by cancelling the saga.
     pub fn follows_from(&self, sagas: &BTreeSet<SagaKey>) -> bool {
-        let is_repairable = !self.is_repaired_by_hand() || self.invariant.ends_with(PAST_DEADLINE);
+        let is_repairable = !self.is_repaired_by_hand() || self.is_past_deadline();
         let saga = self.saga.clone().zip(self.saga_id.clone());
         is_repairable && saga.is_some_and(|saga| sagas.contains(&saga))
     }

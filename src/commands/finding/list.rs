@@ -8,6 +8,7 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 use uuid::Uuid;
 
+use super::recheck::closing_step;
 use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
@@ -15,14 +16,12 @@ use crate::commands::invariant::details::describe_amount;
 use crate::domain::finding::{InvariantFinding, STATES};
 use crate::domain::invariant::InvariantSeverity;
 use crate::domain::saga::SagaKey;
-use crate::domain::saga::aftermath::AFTER_COMPENSATION;
-use crate::domain::saga::stuck::PAST_DEADLINE;
 use crate::domain::scope::ServiceScope;
 use crate::domain::sort_order::{TimeOrder, TimePosition};
 use crate::error::{ExitStatus, Result};
 use crate::flags::time::parse_bound;
 use crate::health::saga_counts::SagaCounts;
-use crate::invocation::suggest::{command, quote};
+use crate::invocation::suggest::command;
 use crate::output::format::{
     Cell, Column, ColumnSelection, Field, InService, NextStep, ReportKind, ReportShape, Tone,
 };
@@ -155,27 +154,6 @@ pub async fn fetch_open(
     listing::fetch_first(&mut context.store, &mut findings, limit).await
 }
 
-/// Suggests the check that closes an open finding once its cause is gone.
-pub fn recheck_step(finding: &InvariantFinding) -> Option<NextStep> {
-    let own_check = finding.saga.as_ref().and_then(|saga| {
-        let name = finding.invariant.strip_prefix(saga)?.strip_prefix(':')?;
-        Some((saga, name))
-    });
-    let check = match own_check {
-        _ if !finding.is_open() => return None,
-        None => command!("invariant check"),
-        Some((saga, PAST_DEADLINE | AFTER_COMPENSATION)) => command!("reconcile {}", quote(saga)),
-        // The others need a ledger, or are closed by a repair.
-        Some(_) => return None,
-    };
-
-    let check = check.for_service(finding.service.as_str());
-    Some(NextStep::new(
-        &check,
-        "close the findings that no longer apply",
-    ))
-}
-
 /// Returns the services to filter by. An empty list matches every service.
 pub(super) fn selected_services(context: &Context<'_>) -> Vec<String> {
     match context.store.scope() {
@@ -304,12 +282,15 @@ impl listing::PagedList for FindingListing {
         }
     }
 
-    /// Those that the overview counts come first, because it suggests this list for them.
+    /// Those that the overview counts come first, because it suggests this list for them. The
+    /// critical ones among them go before the warnings.
     fn urgency(&self, row: &InvariantFinding) -> u8 {
         if !row.is_open() || row.follows_from(&self.postponed_sagas) {
             0
         } else if row.is_past_deadline() || row.follows_from(&self.reported_sagas) {
             1
+        } else if row.is_critical() {
+            3
         } else {
             2
         }
@@ -321,8 +302,8 @@ impl listing::PagedList for FindingListing {
 
     fn next_steps(&self, first: &InvariantFinding, _service: &str) -> Vec<NextStep> {
         let show = command!("finding show {}", first.finding_id);
-        let show = NextStep::new(&show, "look at one of them");
-        std::iter::once(show).chain(recheck_step(first)).collect()
+        let show = NextStep::new(&show, "see the details of one finding");
+        std::iter::once(show).chain(closing_step(first)).collect()
     }
 
     fn to_line(&self, row: InvariantFinding) -> DecodedRow<InvariantFinding> {

@@ -1,6 +1,7 @@
 //! `whizbang finding`: subcommands that show and resolve recorded violations of invariants.
 
 pub mod list;
+pub mod recheck;
 pub mod resolve;
 pub mod show;
 

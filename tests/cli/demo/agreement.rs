@@ -1,6 +1,7 @@
 //! Each thing has the same number on every screen, and a role that can't read something is told so.
 
 use regex_lite::Regex;
+use serde_json::json;
 use sqlx::Executor;
 
 use super::Demo;
@@ -113,6 +114,26 @@ fn the_list_of_findings_explains_the_other_counts() {
     assert_eq!(numbers(&check, "# open findings"), [without_overdue]);
     let overview = screen("overview");
     assert_eq!(numbers(&overview, "# other findings"), [in_overview]);
+}
+
+#[suite::test]
+fn the_list_of_findings_leads_to_a_critical_one_that_the_overview_counts() {
+    let demo = start();
+    run(&demo, "reconcile checkout");
+
+    let list = run(&demo, "finding list --state open");
+    let suggested = run(
+        &demo,
+        &format!(
+            "{} -o json",
+            list.next_steps()[0].replace(" --profile demo", "")
+        ),
+    );
+
+    // The newest findings are about deadlines, and are followed by some warnings.
+    let finding = &suggested.json()["data"][0];
+    let by_hand = [json!("captured-twice"), json!("shipped-without-paid")];
+    assert!(by_hand.contains(&finding["invariant"]), "{finding}");
 }
 
 #[suite::test]

@@ -135,8 +135,8 @@ async fn a_double_charge_is_not_left_to_a_person_while_its_refund_waits() {
 
     demo.run_on_profile(&["demo", "work"]).expect_status(0);
     let shown = demo.run_on_profile(&["saga", "show", &saga]);
-    shown.assert_stdout_contains("may have corrected this");
-    assert!(shown.next_steps()[0].starts_with("invariant check"));
+    shown.assert_stdout_contains("no longer violates captured-twice");
+    assert_eq!(shown.next_steps(), ["invariant check --profile demo"]);
 }
 
 #[suite::test]

@@ -11,6 +11,7 @@ mod complete;
 mod library;
 mod list;
 mod probe;
+mod recheck;
 pub mod repair;
 mod replay;
 mod report;

@@ -7,15 +7,15 @@ use std::collections::BTreeMap;
 use clap::Args;
 use uuid::Uuid;
 
-use super::list::{recheck_step, selected_services};
+use super::list::selected_services;
+use super::recheck::{Recheck, Rechecker, closing_step};
 use crate::base::ids::{IdSpace, parse_uuid};
 use crate::base::text::escape_terminal;
-use crate::base::time_bound::TimeBound;
+use crate::commands::saga::sources::SagaWithDefinition;
 use crate::domain::finding::{FindingChange, InvariantFinding};
 use crate::domain::invariant::{RepairPolicy, ViolationRemedy};
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::need::SagaNeed;
-use crate::domain::sort_order::TimeOrder;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{lookup_status, parse_id_argument};
 use crate::invocation::suggest::{command, quote};
@@ -28,12 +28,8 @@ use crate::sagas::findings::COMPENSATION_FAILED;
 use crate::sagas::needs;
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::operator::audit::{self, OperationFilter};
 use crate::store::operator::findings;
 use crate::store::service::sagas;
-
-/// How many operations on a finding's message are searched for one that changed it.
-const MAX_RECENT_CHANGES: i64 = 10;
 
 #[derive(Args, Clone, Debug)]
 pub struct FindingShowArgs {
@@ -50,7 +46,7 @@ impl FindingShowArgs {
             .store
             .read_without_service(async |tx| read_findings(tx, &services, &self.ids, sagas).await)
             .await?;
-        add_needs(context, &mut rows).await;
+        bring_up_to_date(context, &mut rows).await;
 
         let ids = rows.iter().map(|row| row.finding.finding_id);
         context.console.abbreviate(IdSpace::Findings, ids);
@@ -89,7 +85,7 @@ pub async fn explain(
         .store
         .read_without_service(async |tx| read_findings(tx, &[], &[id.to_string()], sagas).await)
         .await?;
-    add_needs(context, &mut rows).await;
+    bring_up_to_date(context, &mut rows).await;
 
     let screen = screen::draw(&rows, context.console.layout());
     Ok((screen, rows.pop().and_then(|row| row.remedy)))
@@ -128,20 +124,31 @@ async fn read_findings(
             history: histories.remove(&finding.finding_id).unwrap_or_default(),
             remedy: suggest_remedy(&finding, &related, sagas),
             need: None,
-            is_outdated: has_message_changed(tx, &finding).await?,
+            recheck: Recheck::Unknown,
             finding,
         });
     }
     Ok(rows)
 }
 
-/// Replaces the remedy of each finding whose saga waits for a message, because no job repairs such
-/// a saga.
-async fn add_needs(context: &mut Context<'_>, rows: &mut [FindingWithHistory]) {
-    for row in rows {
+/// Checks each open finding again, and adapts its remedy to what is true now.
+async fn bring_up_to_date(context: &mut Context<'_>, rows: &mut [FindingWithHistory]) {
+    let mut rechecker = Rechecker::default();
+    for row in rows.iter_mut().filter(|row| row.finding.is_open()) {
         let finding = &row.finding;
-        if finding.is_open()
-            && let Some(need) = find_need(context, finding).await
+        let saga = find_saga(context, finding).await;
+        let saga = saga.as_ref().map(|it| (&it.definition, &it.saga));
+
+        row.recheck = rechecker.recheck(context, finding, saga).await;
+        if row.recheck == Recheck::Corrected {
+            row.remedy = None;
+            continue;
+        }
+
+        // No job repairs a saga that waits for a message.
+        if let Some((definition, saga)) = saga
+            && let Ok(mut needs) = needs::find(context, definition, &[saga]).await
+            && let Some(need) = needs.pop()
             && let Some((command, purpose)) = needs::command_for_message(&need)
             && (need.status.is_terminal() == Some(false) || !finding.is_repaired_by_hand())
         {
@@ -154,7 +161,10 @@ async fn add_needs(context: &mut Context<'_>, rows: &mut [FindingWithHistory]) {
 
 /// Returns `None` unless this session can read the finding's saga. The finding is of use without
 /// it.
-async fn find_need(context: &mut Context<'_>, finding: &InvariantFinding) -> Option<SagaNeed> {
+async fn find_saga(
+    context: &mut Context<'_>,
+    finding: &InvariantFinding,
+) -> Option<SagaWithDefinition> {
     let mut definitions = context.settings.sagas.or_default().value.iter();
     let definition = definitions
         .find(|saga| finding.saga.as_ref() == Some(&saga.name))?
@@ -168,26 +178,7 @@ async fn find_need(context: &mut Context<'_>, finding: &InvariantFinding) -> Opt
         Ok(sagas::find(tx, &definition, &ids).await?.pop())
     };
     let saga = context.store.read(read).await.ok()??;
-    needs::find(context, &definition, &[&saga])
-        .await
-        .ok()?
-        .pop()
-}
-
-/// Whether an operator has changed the message of an open finding since the last check.
-async fn has_message_changed(tx: &mut ReadTx<'_>, finding: &InvariantFinding) -> Result<bool> {
-    let is_about_message = finding.is_open() && finding.built_in_invariant().is_some();
-    let (true, Ok(message)) = (is_about_message, parse_uuid(&finding.key)) else {
-        return Ok(false);
-    };
-
-    let filter = OperationFilter {
-        since: Some(TimeBound::from_instant(finding.checked_at)),
-        target: Some(message),
-        ..OperationFilter::default()
-    };
-    let operations = audit::list(tx, &filter, TimeOrder::Newest, None, MAX_RECENT_CHANGES).await?;
-    Ok(operations.iter().any(|operation| operation.done > 0))
+    Some(SagaWithDefinition { definition, saga })
 }
 
 fn matches_input(finding: &InvariantFinding, input: &str) -> bool {
@@ -203,8 +194,8 @@ pub struct FindingWithHistory {
     remedy: Option<ViolationRemedy>,
     /// What its saga needs first, if that waits for a message.
     need: Option<SagaNeed>,
-    /// Whether the finding may no longer apply, because its message has been changed since.
-    is_outdated: bool,
+    /// Unknown unless the finding is open.
+    recheck: Recheck,
 }
 
 /// Suggests how to fix an open finding. `related` must include all findings of its saga.
@@ -253,16 +244,16 @@ fn suggest_remedy(
 }
 
 fn next_steps(row: &FindingWithHistory, sagas: &[SagaDefinition]) -> Vec<NextStep> {
-    let remedy = row.remedy.as_ref().filter(|_| !row.is_outdated);
+    let remedy = row.remedy.as_ref();
     let remedy = remedy.map(|remedy| NextStep::new(&remedy.command, remedy.purpose));
     let show_saga = show_saga_step(&row.finding, sagas);
-    let recheck = recheck_step(&row.finding);
+    let close = closing_step(&row.finding).filter(|_| row.recheck.still_applies() != Some(true));
 
     // Resolving a finding fixes nothing, so it is the last resort.
     let steps = if row.finding.is_repaired_by_hand() && row.need.is_none() {
-        [show_saga, recheck, remedy]
+        [show_saga, close, remedy]
     } else {
-        [show_saga, remedy, recheck]
+        [show_saga, remedy, close]
     };
     steps.into_iter().flatten().collect()
 }
@@ -345,14 +336,22 @@ pub static KIND: ReportKind<FindingWithHistory> = ReportKind {
             .with_cell(|row| row.finding.evidence.clone().into()),
         Column::new("operation_id", "the operation that resolved it")
             .with_cell(|row| row.finding.operation_id.into()),
-        Column::new("next", "suggested fix for an open finding")
-            .leading()
-            .with_label("Remedy")
-            .with_cell(|row| row.remedy.as_ref().map(ToString::to_string).into()),
+        Column::new(
+            "next",
+            "suggested fix for an open finding, unless it no longer applies",
+        )
+        .leading()
+        .with_label("Remedy")
+        .with_cell(|row| row.remedy.as_ref().map(ToString::to_string).into()),
         Column::new("details", "latest details returned by the query")
             .with_cell(|row| row.finding.details.clone().into()),
         Column::nested("history", "state changes, oldest first", &HISTORY_COLUMNS)
             .with_cell(|row| NestedRows::new(HISTORY_COLUMNS, &row.history).into()),
+        Column::new(
+            "still_applies",
+            "whether an open finding's violation exists right now; null if unknown",
+        )
+        .with_cell(|row| row.recheck.still_applies().into()),
     ],
     id: "finding_id",
     shape: ReportShape::Record,

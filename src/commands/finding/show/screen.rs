@@ -3,6 +3,7 @@
 use super::FindingWithHistory;
 use crate::base::sentences::capitalize;
 use crate::base::text::counted;
+use crate::commands::finding::recheck::Recheck;
 use crate::commands::invariant::details::{detail_rows, labelled_values};
 use crate::domain::finding::{FindingChange, InvariantFinding};
 use crate::domain::invariant::BuiltInInvariant;
@@ -16,22 +17,18 @@ pub(super) fn draw(rows: &[FindingWithHistory], layout: &Layout) -> Screen {
     for FindingWithHistory {
         finding,
         history,
-        is_outdated,
+        recheck,
         need,
         ..
     } in rows
     {
         screen
-            .heading(headline(finding))
+            .heading(headline(finding, recheck))
             .lines(need.as_ref().map(SagaNeed::sentence))
-            .lines(explain(finding, need.is_some()))
-            .lines(is_outdated.then_some(
-                "An operator has changed the message since the last check, so this may no longer \
-                 apply.",
-            ))
+            .lines(explain(finding, recheck, need.is_some()))
             .gap()
             .indented(|body| {
-                add_details(body, finding);
+                add_details(body, finding, recheck);
                 body.fields(fields(finding, layout));
             });
 
@@ -45,7 +42,7 @@ pub(super) fn draw(rows: &[FindingWithHistory], layout: &Layout) -> Screen {
     screen
 }
 
-fn headline(finding: &InvariantFinding) -> String {
+fn headline(finding: &InvariantFinding, recheck: &Recheck) -> String {
     let key = &finding.key;
     let subject = match finding.built_in_invariant() {
         Some(BuiltInInvariant::DeadLetterInTwoPlaces) => format!("Dead letter {key}"),
@@ -59,7 +56,7 @@ fn headline(finding: &InvariantFinding) -> String {
     };
 
     let invariant = &finding.invariant;
-    if finding.is_open() {
+    if finding.is_open() && *recheck != Recheck::Corrected {
         format!("{subject} violates {invariant}.")
     } else if finding.is_resolved() {
         format!("{subject} violated {invariant}, and an operator resolved it.")
@@ -68,12 +65,16 @@ fn headline(finding: &InvariantFinding) -> String {
     }
 }
 
-fn explain(finding: &InvariantFinding, has_need: bool) -> Vec<String> {
+fn explain(finding: &InvariantFinding, recheck: &Recheck, has_need: bool) -> Vec<String> {
     let mut sentences = Vec::new();
     if let Some(built_in) = finding.built_in_invariant() {
         sentences.push(format!("The rule is that {}.", built_in.rule()));
     }
     if !finding.is_open() {
+        return sentences;
+    }
+    if *recheck == Recheck::Corrected {
+        sentences.push("The finding stays open until the next check.".to_owned());
         return sentences;
     }
 
@@ -85,11 +86,9 @@ fn explain(finding: &InvariantFinding, has_need: bool) -> Vec<String> {
     sentences.push(format!("This is {severity}."));
     let can_be_retried = finding.invariant.ends_with(COMPENSATION_FAILED);
     if finding.is_repaired_by_hand() && !has_need && !can_be_retried {
-        sentences.push(
-            "whizbang can't repair this. Fix the data in the service, unless a waiting or failed \
-             message will. The next check then closes the finding."
-                .to_owned(),
-        );
+        sentences.extend(recheck.advice_for_fix_by_hand().map(str::to_owned));
+    } else if *recheck == Recheck::Unknown {
+        sentences.push("Can't tell whether it has been corrected since the last check.".to_owned());
     }
     if finding.needs_approval {
         sentences
@@ -98,8 +97,13 @@ fn explain(finding: &InvariantFinding, has_need: bool) -> Vec<String> {
     sentences
 }
 
-fn add_details(body: &mut Screen, finding: &InvariantFinding) {
-    for row in detail_rows(&finding.details) {
+/// Shows the current details if they are known, because the amount may have changed.
+fn add_details(body: &mut Screen, finding: &InvariantFinding, recheck: &Recheck) {
+    let details = match recheck {
+        Recheck::Violated(details) => details,
+        Recheck::Corrected | Recheck::Unknown => &finding.details,
+    };
+    for row in detail_rows(details) {
         let entries = labelled_values(row).into_iter().map(|(label, value)| {
             Entry::new(Text::muted(capitalize(&label))).cell(Text::data(value))
         });

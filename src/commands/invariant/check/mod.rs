@@ -183,11 +183,13 @@ impl InvariantRound {
     }
 }
 
-async fn check_invariant(
+/// Runs an invariant's query, and records nothing. Returns `None` if it doesn't apply to the
+/// service.
+pub(in crate::commands) async fn run_query(
     context: &mut Context<'_>,
     invariant: &Invariant,
     service: &str,
-) -> Result<InvariantResult> {
+) -> Result<Option<InvariantOutcome>> {
     let timeout_setting = &context.settings.statement_timeout;
     let timeout = if timeout_setting.origin == Origin::Default {
         DEFAULT_TIMEOUT
@@ -195,13 +197,17 @@ async fn check_invariant(
         timeout_setting.value
     };
 
+    let read = async |tx: &mut ReadTx<'_>| invariants::check(tx, invariant, timeout).await;
+    context.store.read_service(service, read).await
+}
+
+async fn check_invariant(
+    context: &mut Context<'_>,
+    invariant: &Invariant,
+    service: &str,
+) -> Result<InvariantResult> {
     let start = std::time::Instant::now();
-    let outcome = context
-        .store
-        .read_service(service, async |tx| {
-            invariants::check(tx, invariant, timeout).await
-        })
-        .await;
+    let outcome = run_query(context, invariant, service).await;
 
     let make_result = |verdict, outcome, error| InvariantResult {
         invariant: invariant.clone(),

@@ -10,6 +10,7 @@ use self::advice::SagaAdvice;
 use super::list::{self, SagaRow};
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
 use crate::base::ids::IdSpace;
+use crate::commands::finding::recheck::Rechecker;
 use crate::domain::finding::InvariantFinding;
 use crate::domain::saga::library::{self, SagaItemCounts};
 use crate::domain::saga::need::SagaNeed;
@@ -46,8 +47,9 @@ impl SagaShowArgs {
         let mut status = matches.status;
         let mut rows = Vec::new();
         let mut notes = Vec::new();
+        let mut rechecker = Rechecker::default();
         for saga in matches.sagas {
-            let loaded = load_saga(context, saga, &mut notes).await?;
+            let loaded = load_saga(context, &mut rechecker, saga, &mut notes).await?;
             rows.push(loaded.row);
             if !loaded.is_complete {
                 status = ExitStatus::Partial;
@@ -113,7 +115,10 @@ pub async fn fetch_details(
     context: &mut Context<'_>,
     saga: SagaWithDefinition,
 ) -> Result<SagaRow<SagaDetails>> {
-    let row = load_saga(context, saga, &mut Vec::new()).await?.row;
+    let mut rechecker = Rechecker::default();
+    let row = load_saga(context, &mut rechecker, saga, &mut Vec::new())
+        .await?
+        .row;
     abbreviate_problem_ids(context, std::slice::from_ref(&row));
     Ok(row)
 }
@@ -127,6 +132,7 @@ struct LoadedSaga {
 /// Loads a saga's steps, items and timeline. Adds to `notes` whatever had to be left out.
 async fn load_saga(
     context: &mut Context<'_>,
+    rechecker: &mut Rechecker,
     SagaWithDefinition {
         definition,
         mut saga,
@@ -157,7 +163,7 @@ async fn load_saga(
     let status = definition.status(&saga);
     let judgement = definition.judge(&saga, context.now()).unwrap_or_default();
     let is_stuck = !judgement.reasons.is_empty();
-    let advice = advice::find(context, &definition, &saga, is_stuck, &findings).await?;
+    let advice = advice::find(context, rechecker, &definition, &saga, is_stuck, &findings).await?;
 
     let mut items = None;
     let mut next = None;

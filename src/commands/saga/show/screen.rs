@@ -3,6 +3,7 @@
 use super::SagaDetails;
 use super::timeline::SagaTimelineEntry;
 use crate::base::sentences::capitalize;
+use crate::commands::invariant::details::describe_details;
 use crate::commands::saga::list::SagaRow;
 use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::steps::SagaCompletion;
@@ -27,7 +28,7 @@ pub(super) fn draw(rows: &[SagaRow<SagaDetails>], layout: &Layout) -> Screen {
 
         screen
             .heading(headline(row, need))
-            .lines(details.next_step.or(details.advice.remark))
+            .lines(details.next_step.or(details.advice.remark.as_deref()))
             .indented(|body| {
                 body.entries(symptoms(row))
                     .gap()
@@ -119,7 +120,7 @@ fn headline(row: &SagaRow<SagaDetails>, need: Option<&SagaNeed>) -> String {
     format!("{subject} {predicate}.")
 }
 
-/// Lists why the saga is stuck, and what could not be tested or read.
+/// Lists why the saga is stuck, what it violates, and what could not be tested or read.
 fn symptoms(row: &SagaRow<SagaDetails>) -> Vec<Entry> {
     let judgement = &row.details.judgement;
     let mut entries = Vec::new();
@@ -132,6 +133,10 @@ fn symptoms(row: &SagaRow<SagaDetails>) -> Vec<Entry> {
         if !is_in_headline {
             entries.push(Entry::marked(Mark::Warning, capitalize(&reason.why)));
         }
+    }
+    for (invariant, details) in &row.details.advice.violations {
+        let entry = Entry::marked(Mark::Warning, Text::data(invariant));
+        entries.push(entry.cell(Text::data(describe_details(details))));
     }
     if judgement.is_slow {
         entries.push(Entry::marked(

@@ -1,0 +1,155 @@
+//! `saga show` and `finding show` check a finding again before they suggest a fix.
+
+use serde_json::{Value, json};
+
+use super::{CONFIG, checkout, database, rows};
+use crate::migrate::{migrate, psql};
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+
+const INVARIANT: &str = r#"
+[[invariant]]
+name = "captured-twice"
+saga = "checkout"
+query = """
+SELECT checkout AS saga_id, sum(amount) - 10 AS amount FROM captures
+ GROUP BY checkout HAVING sum(amount) > 10
+"""
+"#;
+
+fn whizbang(db: &TestDatabase, args: &[&str]) -> Whizbang {
+    Whizbang::new(db)
+        .config(&format!("{CONFIG}{INVARIANT}"))
+        .args(args)
+}
+
+fn run(db: &TestDatabase, args: &[&str]) -> Output {
+    whizbang(db, args).run().expect_status(0)
+}
+
+fn show_finding(db: &TestDatabase, saga: &str) -> Value {
+    rows(&run(db, &["finding", "show", saga, "-o", "json"])).remove(0)
+}
+
+async fn book(db: &TestDatabase, saga: &str, amount: i32) {
+    let insert = format!("INSERT INTO orders_svc.captures VALUES ('{saga}', {amount})");
+    db.execute(&insert).await;
+}
+
+/// Inserts a completed checkout that was paid twice, and records its finding.
+async fn paid_twice(db: &TestDatabase) -> String {
+    let saga = checkout(1, "COMPLETED").insert(db).await;
+    book(db, &saga, 20).await;
+    let check = whizbang(db, &["invariant", "check", "captured-twice"]);
+    check.run().expect_status(1);
+    saga
+}
+
+#[suite::test]
+async fn a_fix_by_hand_is_suggested_only_for_what_is_still_owed() {
+    let db = database().await;
+    let saga = paid_twice(&db).await;
+
+    for (refund, still_applies) in [(-4, true), (-6, false)] {
+        book(&db, &saga, refund).await;
+
+        for topic in ["saga", "finding"] {
+            let shown = run(&db, &[topic, "show", &saga]);
+            let text = format!("{}{}", shown.stdout, shown.stderr);
+            assert_eq!(text.contains("by hand"), still_applies, "{text}");
+            assert_eq!(
+                text.contains("no longer violates"),
+                !still_applies,
+                "{text}"
+            );
+            let names_rest = text.contains("Amount  6") || text.contains("amount 6");
+            assert_eq!(names_rest, still_applies, "{text}");
+        }
+
+        let finding = show_finding(&db, &saga);
+        assert_eq!(finding["still_applies"], still_applies);
+        assert_eq!(finding["next"].is_string(), still_applies);
+        assert_eq!(
+            (&finding["state"], &finding["occurrences"]),
+            (&json!("open"), &json!(1)),
+            "a read-only command records nothing"
+        );
+    }
+}
+
+#[suite::test]
+async fn a_query_that_fails_proves_no_correction() {
+    let db = database().await;
+    let saga = paid_twice(&db).await;
+    let (role, url) = db.create_role().await;
+    let grants = migrate(&db, &["grants", "--role", &role, "--read-only"]).expect_status(0);
+    psql(&db, &grants.stdout).expect_status(0);
+    db.execute(&format!(
+        "GRANT SELECT ON orders_svc.checkouts, orders_svc.checkout_steps TO {role}"
+    ))
+    .await;
+
+    let assert_unknown = || {
+        for topic in ["saga", "finding"] {
+            let show = whizbang(&db, &[topic, "show", &saga]).env("WHIZBANG_DATABASE_URL", &url);
+            let shown = show.run().expect_status(0);
+            shown.assert_stdout_contains("violates captured-twice");
+            shown.assert_stdout_contains("can't tell whether it has been corrected");
+            shown.assert_stderr_contains("could not check captured-twice again");
+        }
+    };
+    assert_unknown();
+
+    // A policy hides the payments, which must not look like a refund.
+    db.execute(&format!(
+        "GRANT SELECT ON orders_svc.captures TO {role};
+         ALTER TABLE orders_svc.captures ENABLE ROW LEVEL SECURITY"
+    ))
+    .await;
+    assert_unknown();
+}
+
+#[suite::test]
+async fn a_finding_is_of_use_without_its_invariant() {
+    let db = database().await;
+    let saga = paid_twice(&db).await;
+
+    let show = Whizbang::new(&db).args(["finding", "show", &saga]);
+    let shown = show.run().expect_status(0);
+
+    shown.assert_stdout_contains("can't tell whether it has been corrected");
+}
+
+#[suite::test]
+async fn a_replayed_message_may_still_correct_a_violation() {
+    let db = database().await;
+    let saga = paid_twice(&db).await;
+    let refund = DeadLetter::outbox().stream(saga.parse().unwrap());
+    let refund = db.insert(refund).await;
+    let replay = ["replay", &refund.to_string(), "--reason", "r", "--yes"];
+    let overrides = ["--allow-unknown-order", "--include-closed-sagas"];
+    run(&db, &[&replay[..], &overrides].concat());
+    // The service publishes the message.
+    db.execute("DELETE FROM orders_svc.wh_outbox").await;
+
+    let shown = run(&db, &["saga", "show", &saga]);
+
+    shown.assert_stdout_contains("Wait for the receiver");
+}
+
+#[suite::test]
+async fn a_saga_that_has_ended_is_no_longer_past_its_deadline() {
+    let db = database().await;
+    let saga = checkout(1, "PAID").times("-3h", "-2h").insert(&db).await;
+    whizbang(&db, &["reconcile", "checkout"]).run();
+    assert_eq!(show_finding(&db, &saga)["still_applies"], true);
+
+    db.execute("UPDATE orders_svc.checkouts SET state = 'COMPLETED'")
+        .await;
+
+    assert_eq!(show_finding(&db, &saga)["still_applies"], false);
+    let shown = run(&db, &["saga", "show", &saga]);
+    shown.assert_stdout_contains("succeeded");
+    assert_eq!(shown.next_steps(), ["reconcile checkout"]);
+}
