@@ -229,3 +229,20 @@ async fn a_warning_follows_the_risk_and_is_not_repeated_by_the_result(db: TestDa
     assert_eq!(shown.matches(WARNING).count(), 1, "{shown}");
     assert!(shown.find("may run after") < shown.find(WARNING), "{shown}");
 }
+
+#[suite::test(any_era)]
+async fn a_hold_is_named_once_whether_or_not_the_risk_is_accepted(db: TestDatabase) {
+    let id = db.insert(DeadLetter::outbox()).await.to_string();
+    let hold = [
+        "dlq", "hold", &id, "--actor", "maria", "--reason", "r", "--yes",
+    ];
+    Whizbang::new(&db).args(hold).run().expect_status(0);
+
+    for flags in [&[][..], &[GRANTED]] {
+        let preview = Whizbang::new(&db).args(["replay", &id, "--dry-run"]);
+        let preview = preview.args(flags).run();
+
+        let text = format!("{}{}", preview.stdout, preview.stderr);
+        assert_eq!(text.matches("by maria").count(), 1, "{text}");
+    }
+}
