@@ -91,6 +91,8 @@ impl SagaDefinition {
             super::library::judge(self, saga, now, &mut judgement);
         }
 
+        // A change to a state that it can't leave is no progress.
+        judgement.is_slow &= judgement.reasons.is_empty();
         Some(judgement)
     }
 
@@ -244,6 +246,13 @@ mod tests {
         let polling = saga("PAID", ago(1471), ago(1));
         assert_eq!(criteria_met(&polling), ["age"]);
         assert_eq!(checkout_definition().overdue_since(&polling, NOW), None);
+    }
+
+    #[test]
+    fn a_saga_whose_compensation_has_just_failed_is_not_making_progress() {
+        let failed = saga("COMPENSATION_FAILED", ago(300), ago(1));
+        let judgement = checkout_definition().judge(&failed, NOW).unwrap();
+        assert_eq!((judgement.reasons.len(), judgement.is_slow), (1, false));
     }
 
     #[test]
