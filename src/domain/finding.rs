@@ -57,10 +57,14 @@ pub struct InvariantFinding {
 }
 
 impl InvariantFinding {
+    /// The kind of saga and the name of the check, if it comes from one of a saga's built-in checks.
+    pub fn saga_check(&self) -> Option<(&str, &str)> {
+        self.invariant.split_once(':')
+    }
+
     /// Whether it only says that a saga is overdue, for which that saga counts as stuck.
     pub fn is_past_deadline(&self) -> bool {
-        let name = self.invariant.split_once(':');
-        name.is_some_and(|(_, name)| name == PAST_DEADLINE)
+        matches!(self.saga_check(), Some((_, PAST_DEADLINE)))
     }
 
     /// Whether the last conclusive check saw the violation and it has not been resolved.
@@ -82,12 +86,16 @@ impl InvariantFinding {
         self.repair == RepairPolicy::Human.name() && self.built_in_invariant().is_none()
     }
 
-    /// Whether it only says again that one of these sagas is unfinished. A repair would close it,
+    /// Whether it would only say again that a stuck saga is unfinished. A repair would close it,
     /// but only by cancelling the saga.
+    pub fn is_symptom_of_stuck_saga(&self) -> bool {
+        !self.is_repaired_by_hand() || self.is_past_deadline()
+    }
+
+    /// Whether it is a symptom of one of these stuck sagas.
     pub fn follows_from(&self, sagas: &BTreeSet<SagaKey>) -> bool {
-        let is_repairable = !self.is_repaired_by_hand() || self.is_past_deadline();
         let saga = self.saga.clone().zip(self.saga_id.clone());
-        is_repairable && saga.is_some_and(|saga| sagas.contains(&saga))
+        self.is_symptom_of_stuck_saga() && saga.is_some_and(|saga| sagas.contains(&saga))
     }
 
     /// The invariant, unless it comes from the configuration or from a saga.

@@ -302,7 +302,7 @@ pub struct SagaWithDefinition {
 pub struct SagaMatches {
     /// The sagas, in the order of the ids and then by kind.
     pub sagas: Vec<SagaWithDefinition>,
-    /// The ids that matched no saga.
+    /// The ids that are known to match no saga.
     pub unknown_ids: Vec<String>,
     /// Whether all queries succeeded, as in [`for_each_saga`].
     pub status: ExitStatus,
@@ -355,7 +355,8 @@ pub async fn find_ids(
         .iter()
         .map(|entry| entry.saga.saga_id.to_ascii_lowercase())
         .collect();
-    ids.retain(|id| !found_ids.contains(&id.to_ascii_lowercase()));
+    // The query that failed may have had the others.
+    ids.retain(|id| status == ExitStatus::Ok && !found_ids.contains(&id.to_ascii_lowercase()));
 
     Ok(SagaMatches {
         sagas: matches,

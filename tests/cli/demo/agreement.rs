@@ -142,7 +142,7 @@ fn the_list_of_stuck_sagas_explains_the_count_of_check() {
 
     let list = text_of(&run(&demo, "saga stuck"));
     let number = |pattern| numbers(&list, pattern)[0];
-    let configured = number("# sagas are stuck") - number("leaves out # library saga");
+    let configured = number("# sagas are stuck") - number("leaves out # saga built");
 
     let check = text_of(&run(&demo, "check stuck-sagas"));
     assert_eq!(numbers(&check, "# sagas are stuck"), [configured]);

@@ -136,7 +136,9 @@ async fn a_double_charge_is_not_left_to_a_person_while_its_refund_waits() {
     demo.run_on_profile(&["demo", "work"]).expect_status(0);
     let shown = demo.run_on_profile(&["saga", "show", &saga]);
     shown.assert_stdout_contains("no longer violates captured-twice");
-    assert_eq!(shown.next_steps(), ["invariant check --profile demo"]);
+    assert!(shown.next_steps()[0].starts_with("invariant check"));
+    let probed = demo.run_on_profile(&["saga", "probe", &saga, "-o", "json"]);
+    assert_eq!(probed.json()["summary"]["repeated"], 0);
 }
 
 #[suite::test]

@@ -7,6 +7,7 @@ use crate::migrate::{migrate, psql};
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
+use crate::support::row::Row;
 
 const INVARIANT: &str = r#"
 [[invariant]]
@@ -69,6 +70,8 @@ async fn a_fix_by_hand_is_suggested_only_for_what_is_still_owed() {
 
         let finding = show_finding(&db, &saga);
         assert_eq!(finding["still_applies"], still_applies);
+        let amount = if still_applies { "6" } else { "10" };
+        assert_eq!(finding["details"]["amount"], amount);
         assert_eq!(finding["next"].is_string(), still_applies);
         assert_eq!(
             (&finding["state"], &finding["occurrences"]),
@@ -94,8 +97,7 @@ async fn a_query_that_fails_proves_no_correction() {
         for topic in ["saga", "finding"] {
             let show = whizbang(&db, &[topic, "show", &saga]).env("WHIZBANG_DATABASE_URL", &url);
             let shown = show.run().expect_status(0);
-            shown.assert_stdout_contains("violates captured-twice");
-            shown.assert_stdout_contains("can't tell whether it has been corrected");
+            shown.assert_stdout_contains("Can't tell whether it has been corrected");
             shown.assert_stderr_contains("could not check captured-twice again");
         }
     };
@@ -118,7 +120,48 @@ async fn a_finding_is_of_use_without_its_invariant() {
     let show = Whizbang::new(&db).args(["finding", "show", &saga]);
     let shown = show.run().expect_status(0);
 
-    shown.assert_stdout_contains("can't tell whether it has been corrected");
+    shown.assert_stdout_contains("violated captured-twice at the last check");
+    shown.assert_stderr_contains("captured-twice is not in the configuration");
+}
+
+#[suite::test]
+async fn a_saga_that_cannot_be_read_is_not_called_missing() {
+    let db = database().await;
+    let saga = paid_twice(&db).await;
+    db.execute("DROP TABLE orders_svc.checkouts").await;
+
+    let shown = whizbang(&db, &["saga", "show", &saga]).run();
+
+    assert_ne!(shown.status, 0);
+    assert!(!shown.stderr.contains("not found"), "{shown:#?}");
+}
+
+#[suite::test]
+async fn a_waiting_message_is_named_before_and_after_a_fix_by_hand() {
+    let db = database().await;
+    let saga = paid_twice(&db).await;
+    db.insert(Row::outbox().stream(saga.parse().unwrap())).await;
+
+    for (refund, warning) in [(0, "may happen twice"), (-10, "may repeat the fix")] {
+        book(&db, &saga, refund).await;
+        for topic in ["saga", "finding"] {
+            let shown = run(&db, &[topic, "show", &saga]);
+            shown.assert_stdout_contains("is still in its queue");
+            shown.assert_stdout_contains(warning);
+        }
+    }
+}
+
+#[suite::test]
+async fn a_stuck_saga_shows_what_else_it_violates() {
+    let db = database().await;
+    let saga = paid_twice(&db).await;
+    db.execute("UPDATE orders_svc.checkouts SET state = 'ON_HOLD'")
+        .await;
+
+    let shown = run(&db, &["saga", "show", &saga]);
+
+    shown.assert_stdout_contains("amount 10");
 }
 
 #[suite::test]
@@ -133,9 +176,9 @@ async fn a_replayed_message_may_still_correct_a_violation() {
     // The service publishes the message.
     db.execute("DELETE FROM orders_svc.wh_outbox").await;
 
-    let shown = run(&db, &["saga", "show", &saga]);
-
-    shown.assert_stdout_contains("Wait for the receiver");
+    for topic in ["saga", "finding"] {
+        run(&db, &[topic, "show", &saga]).assert_stdout_contains("Wait for the receiver");
+    }
 }
 
 #[suite::test]
@@ -151,5 +194,7 @@ async fn a_saga_that_has_ended_is_no_longer_past_its_deadline() {
     assert_eq!(show_finding(&db, &saga)["still_applies"], false);
     let shown = run(&db, &["saga", "show", &saga]);
     shown.assert_stdout_contains("succeeded");
-    assert_eq!(shown.next_steps(), ["reconcile checkout"]);
+    let probe = format!("saga probe {saga}");
+    assert_eq!(shown.next_steps(), ["reconcile checkout", &probe]);
+    run(&db, &["finding", "show", &saga]).assert_stdout_contains("Saga's state  COMPLETED");
 }

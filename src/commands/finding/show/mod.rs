@@ -124,6 +124,7 @@ async fn read_findings(
             history: histories.remove(&finding.finding_id).unwrap_or_default(),
             remedy: suggest_remedy(&finding, &related, sagas),
             need: None,
+            saga_state: None,
             recheck: Recheck::Unknown,
             finding,
         });
@@ -135,26 +136,24 @@ async fn read_findings(
 async fn bring_up_to_date(context: &mut Context<'_>, rows: &mut [FindingWithHistory]) {
     let mut rechecker = Rechecker::default();
     for row in rows.iter_mut().filter(|row| row.finding.is_open()) {
-        let finding = &row.finding;
-        let saga = find_saga(context, finding).await;
+        let saga = find_saga(context, &row.finding).await;
         let saga = saga.as_ref().map(|it| (&it.definition, &it.saga));
+        row.recheck = rechecker.recheck(context, &mut row.finding, saga).await;
 
-        row.recheck = rechecker.recheck(context, finding, saga).await;
-        if row.recheck == Recheck::Corrected {
-            row.remedy = None;
-            continue;
+        if let Some((definition, saga)) = saga {
+            let needs = needs::find(context, definition, &[saga]).await;
+            row.need = needs.ok().and_then(|mut needs| needs.pop());
+            row.saga_state.clone_from(&saga.state);
         }
 
-        // No job repairs a saga that waits for a message.
-        if let Some((definition, saga)) = saga
-            && let Ok(mut needs) = needs::find(context, definition, &[saga]).await
-            && let Some(need) = needs.pop()
-            && let Some((command, purpose)) = needs::command_for_message(&need)
-            && (need.status.is_terminal() == Some(false) || !finding.is_repaired_by_hand())
+        if row.recheck == Recheck::Gone {
+            row.remedy = None;
+        } else if let Some((command, purpose)) = row
+            .need_before_repair()
+            .and_then(needs::command_for_message)
         {
-            let command = command.for_service(finding.service.as_str());
+            let command = command.for_service(row.finding.service.as_str());
             row.remedy = Some(ViolationRemedy { command, purpose });
-            row.need = Some(need);
         }
     }
 }
@@ -192,10 +191,22 @@ pub struct FindingWithHistory {
     finding: InvariantFinding,
     history: Vec<FindingChange>,
     remedy: Option<ViolationRemedy>,
-    /// What its saga needs first, if that waits for a message.
+    /// What its saga needs, if the finding is open and the saga could be read.
     need: Option<SagaNeed>,
+    /// The state of that saga.
+    saga_state: Option<String>,
     /// Unknown unless the finding is open.
     recheck: Recheck,
+}
+
+impl FindingWithHistory {
+    /// What the saga needs first, if it waits for a message. No job repairs such a saga.
+    fn need_before_repair(&self) -> Option<&SagaNeed> {
+        self.need.as_ref().filter(|need| {
+            let is_unfinished = need.status.is_terminal() == Some(false);
+            need.message.is_some() && (is_unfinished || !self.finding.is_repaired_by_hand())
+        })
+    }
 }
 
 /// Suggests how to fix an open finding. `related` must include all findings of its saga.
@@ -247,10 +258,10 @@ fn next_steps(row: &FindingWithHistory, sagas: &[SagaDefinition]) -> Vec<NextSte
     let remedy = row.remedy.as_ref();
     let remedy = remedy.map(|remedy| NextStep::new(&remedy.command, remedy.purpose));
     let show_saga = show_saga_step(&row.finding, sagas);
-    let close = closing_step(&row.finding).filter(|_| row.recheck.still_applies() != Some(true));
+    let close = closing_step(&row.finding).filter(|_| row.recheck != Recheck::Violated);
 
     // Resolving a finding fixes nothing, so it is the last resort.
-    let steps = if row.finding.is_repaired_by_hand() && row.need.is_none() {
+    let steps = if row.finding.is_repaired_by_hand() && row.need_before_repair().is_none() {
         [show_saga, close, remedy]
     } else {
         [show_saga, remedy, close]

@@ -14,22 +14,20 @@ use crate::sagas::findings::COMPENSATION_FAILED;
 
 pub(super) fn draw(rows: &[FindingWithHistory], layout: &Layout) -> Screen {
     let mut screen = Screen::default();
-    for FindingWithHistory {
-        finding,
-        history,
-        recheck,
-        need,
-        ..
-    } in rows
-    {
+    for row in rows {
+        let FindingWithHistory {
+            finding, history, ..
+        } = row;
         screen
-            .heading(headline(finding, recheck))
-            .lines(need.as_ref().map(SagaNeed::sentence))
-            .lines(explain(finding, recheck, need.is_some()))
+            .heading(headline(finding, row.recheck))
+            .lines(explain(row))
             .gap()
             .indented(|body| {
-                add_details(body, finding, recheck);
-                body.fields(fields(finding, layout));
+                // The recorded details would pass for the current ones.
+                if row.recheck != Recheck::Gone {
+                    add_details(body, finding);
+                }
+                body.fields(fields(row, layout));
             });
 
         // The fields already say when it was opened.
@@ -42,7 +40,7 @@ pub(super) fn draw(rows: &[FindingWithHistory], layout: &Layout) -> Screen {
     screen
 }
 
-fn headline(finding: &InvariantFinding, recheck: &Recheck) -> String {
+fn headline(finding: &InvariantFinding, recheck: Recheck) -> String {
     let key = &finding.key;
     let subject = match finding.built_in_invariant() {
         Some(BuiltInInvariant::DeadLetterInTwoPlaces) => format!("Dead letter {key}"),
@@ -56,54 +54,51 @@ fn headline(finding: &InvariantFinding, recheck: &Recheck) -> String {
     };
 
     let invariant = &finding.invariant;
-    if finding.is_open() && *recheck != Recheck::Corrected {
-        format!("{subject} violates {invariant}.")
-    } else if finding.is_resolved() {
-        format!("{subject} violated {invariant}, and an operator resolved it.")
-    } else {
-        format!("{subject} no longer violates {invariant}.")
+    match recheck {
+        Recheck::Violated => format!("{subject} violates {invariant}."),
+        Recheck::Gone => format!("{subject} no longer violates {invariant}."),
+        Recheck::Unknown if finding.is_open() => {
+            format!("{subject} violated {invariant} at the last check.")
+        }
+        Recheck::Unknown if finding.is_resolved() => {
+            format!("{subject} violated {invariant}, and an operator resolved it.")
+        }
+        Recheck::Unknown => format!("{subject} no longer violated {invariant} at the last check."),
     }
 }
 
-fn explain(finding: &InvariantFinding, recheck: &Recheck, has_need: bool) -> Vec<String> {
-    let mut sentences = Vec::new();
+fn explain(row: &FindingWithHistory) -> Vec<String> {
+    let finding = &row.finding;
+    let first_need = row.need_before_repair();
+    let mut sentences = Vec::from_iter(first_need.map(SagaNeed::sentence));
     if let Some(built_in) = finding.built_in_invariant() {
         sentences.push(format!("The rule is that {}.", built_in.rule()));
     }
     if !finding.is_open() {
         return sentences;
     }
-    if *recheck == Recheck::Corrected {
-        sentences.push("The finding stays open until the next check.".to_owned());
-        return sentences;
-    }
 
-    let severity = if finding.is_critical() {
-        "critical"
-    } else {
-        "a warning"
+    let standing = match row.recheck {
+        Recheck::Gone => "The finding stays open until the next check.",
+        _ if finding.is_critical() => "This is critical.",
+        _ => "This is a warning.",
     };
-    sentences.push(format!("This is {severity}."));
+    sentences.push(standing.to_owned());
+    sentences.extend(row.recheck.doubt().map(str::to_owned));
+
     let can_be_retried = finding.invariant.ends_with(COMPENSATION_FAILED);
-    if finding.is_repaired_by_hand() && !has_need && !can_be_retried {
-        sentences.extend(recheck.advice_for_fix_by_hand().map(str::to_owned));
-    } else if *recheck == Recheck::Unknown {
-        sentences.push("Can't tell whether it has been corrected since the last check.".to_owned());
+    if finding.is_repaired_by_hand() && first_need.is_none() && !can_be_retried {
+        sentences.extend(row.recheck.advise_fix_by_hand(row.need.as_ref()));
     }
-    if finding.needs_approval {
+    if finding.needs_approval && row.recheck != Recheck::Gone {
         sentences
             .push("Resolving it by hand needs an approval, because money is at risk.".to_owned());
     }
     sentences
 }
 
-/// Shows the current details if they are known, because the amount may have changed.
-fn add_details(body: &mut Screen, finding: &InvariantFinding, recheck: &Recheck) {
-    let details = match recheck {
-        Recheck::Violated(details) => details,
-        Recheck::Corrected | Recheck::Unknown => &finding.details,
-    };
-    for row in detail_rows(details) {
+fn add_details(body: &mut Screen, finding: &InvariantFinding) {
+    for row in detail_rows(&finding.details) {
         let entries = labelled_values(row).into_iter().map(|(label, value)| {
             Entry::new(Text::muted(capitalize(&label))).cell(Text::data(value))
         });
@@ -111,14 +106,21 @@ fn add_details(body: &mut Screen, finding: &InvariantFinding, recheck: &Recheck)
     }
 }
 
-fn fields(finding: &InvariantFinding, layout: &Layout) -> [(&'static str, Option<Text>); 6] {
+fn fields(row: &FindingWithHistory, layout: &Layout) -> [(&'static str, Option<Text>); 7] {
+    let finding = &row.finding;
     let checks = counted(finding.occurrences, "check", "checks");
     let last_seen = format!(
         "{} ({checks} in all)",
         layout.format_past(finding.last_seen_at)
     );
     let other_saga_id = finding.saga_id.as_ref().filter(|id| **id != finding.key);
+    // A violation also disappears if its saga moves on to a worse state.
+    let saga_state = row
+        .saga_state
+        .as_ref()
+        .filter(|_| row.recheck == Recheck::Gone);
     [
+        ("Saga's state", saga_state.map(Text::data)),
         ("Finding", Some(finding.finding_id.to_string().into())),
         ("Service", Some(Text::data(&finding.service))),
         ("Saga", other_saga_id.map(Text::data)),

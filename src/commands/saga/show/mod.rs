@@ -163,7 +163,7 @@ async fn load_saga(
     let status = definition.status(&saga);
     let judgement = definition.judge(&saga, context.now()).unwrap_or_default();
     let is_stuck = !judgement.reasons.is_empty();
-    let advice = advice::find(context, rechecker, &definition, &saga, is_stuck, &findings).await?;
+    let advice = advice::find(context, rechecker, &definition, &saga, is_stuck, findings).await?;
 
     let mut items = None;
     let mut next = None;

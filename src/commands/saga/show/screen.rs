@@ -25,10 +25,12 @@ pub(super) fn draw(rows: &[SagaRow<SagaDetails>], layout: &Layout) -> Screen {
         // The advice for one of the library's sagas is more specific than its need.
         let need = details.advice.need.as_ref();
         let need = need.filter(|_| details.next_step.is_none());
+        let remarks = details.advice.remarks.iter().map(String::as_str);
 
         screen
             .heading(headline(row, need))
-            .lines(details.next_step.or(details.advice.remark.as_deref()))
+            .lines(details.next_step)
+            .lines(remarks.filter(|_| details.next_step.is_none()))
             .indented(|body| {
                 body.entries(symptoms(row))
                     .gap()
@@ -134,9 +136,9 @@ fn symptoms(row: &SagaRow<SagaDetails>) -> Vec<Entry> {
             entries.push(Entry::marked(Mark::Warning, capitalize(&reason.why)));
         }
     }
-    for (invariant, details) in &row.details.advice.violations {
-        let entry = Entry::marked(Mark::Warning, Text::data(invariant));
-        entries.push(entry.cell(Text::data(describe_details(details))));
+    for finding in &row.details.advice.violations {
+        let entry = Entry::marked(Mark::Warning, Text::data(&finding.invariant));
+        entries.push(entry.cell(Text::data(describe_details(&finding.details))));
     }
     if judgement.is_slow {
         entries.push(Entry::marked(

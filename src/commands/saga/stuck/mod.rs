@@ -199,8 +199,8 @@ fn note_library_sagas(context: &mut Context<'_>, listed: &BTreeSet<SagaKey>) {
         .count();
 
     if 0 < count && count < listed.len() && context.console.layout().shows_screen() {
-        let sagas = counted(count, "library saga", "library sagas");
-        let note = format!("`check` leaves out {sagas}, unless you name `library-sagas`.");
+        let sagas = counted(count, "saga", "sagas");
+        let note = format!("The `stuck-sagas` check leaves out {sagas} built with Whizbang.Sagas.");
         context.console.note(&note);
     }
 }

@@ -249,7 +249,7 @@ fn explain_list(source: ListSource) -> Option<&'static str> {
             "These messages have left their queues, and the service won't retry them."
         }
         ListSource::Findings => {
-            "Findings stay open until the next check, even if their cause is gone."
+            "Findings stay open until the next check. The list includes those of stuck sagas."
         }
         _ => return None,
     })
