@@ -193,7 +193,7 @@ impl FindingTotals {
             let count = counted(self.overdue, "finding", "findings");
             notes.push(format!(
                 "`check` and the overview leave out {count} about deadlines, and count stuck sagas \
-                 instead."
+                 instead. Only `reconcile` closes those findings."
             ));
         }
         if self.of_stuck_sagas > 0 {
