@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::activity;
 use crate::domain::invariant::RepairPolicy;
-use crate::domain::saga::activity::{SagaActivity, SagaMessageState};
+use crate::domain::saga::activity::{SagaActivity, SagaMessage, SagaMessageState};
 use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::probed::ProbedSaga;
 use crate::domain::saga::repair::{RecordedRepair, RepairRejection, RepairState, SagaRepair};
@@ -25,6 +25,25 @@ pub async fn find(
     definition: &SagaDefinition,
     sagas: &[&Saga],
 ) -> Result<Vec<SagaNeed>> {
+    let needs = find_with_activities(context, definition, sagas).await?;
+    Ok(needs.into_iter().map(|(need, _)| need).collect())
+}
+
+/// Finds the need of one saga, and returns it with all the messages that were considered.
+pub async fn find_one(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    saga: &Saga,
+) -> Result<(SagaNeed, SagaActivity)> {
+    let mut needs = find_with_activities(context, definition, &[saga]).await?;
+    Ok(needs.swap_remove(0))
+}
+
+async fn find_with_activities(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    sagas: &[&Saga],
+) -> Result<Vec<(SagaNeed, SagaActivity)>> {
     if sagas.is_empty() {
         return Ok(Vec::new());
     }
@@ -39,15 +58,15 @@ pub async fn find(
     });
 
     let mut needs = Vec::new();
-    for (saga, activity) in sagas.iter().zip(&activities) {
+    for (saga, activity) in sagas.iter().zip(activities) {
         let status = records.status(definition, saga);
         let probed = records.probed.get(&saga.saga_id);
-        let mut need = SagaNeed::find(definition, saga, status, activity, probed, context.now());
+        let mut need = SagaNeed::find(definition, saga, status, &activity, probed, context.now());
         if need.message.is_none() {
             need = records.find_need(saga, status).unwrap_or(need);
         }
         activity::abbreviate(context, &need.message);
-        needs.push(need);
+        needs.push((need, activity));
     }
     Ok(needs)
 }
@@ -126,16 +145,19 @@ impl RepairRecords {
 
 /// The command that shows what to do about the message of a need, and its purpose.
 pub fn command_for_message(need: &SagaNeed) -> Option<(SuggestedCommand, &'static str)> {
-    let message = need.message.as_ref()?;
-    let id = message.id();
+    need.message.as_ref().map(command_to_inspect)
+}
 
-    Some(match message.dead_letter_id {
+/// The command that shows what to do about a message, and its purpose.
+pub fn command_to_inspect(message: &SagaMessage) -> (SuggestedCommand, &'static str) {
+    let id = message.id();
+    match message.dead_letter_id {
         Some(_) => (
             command!("dlq show {id}"),
             "see what to do about the dead letter",
         ),
         None => (command!("stream blocked {id}"), "see why the message waits"),
-    })
+    }
 }
 
 /// The ways to decide that a message's failure is final, if a refund waits only for that.

@@ -8,84 +8,31 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use crate::commands::invariant::check::run_query;
-use crate::domain::finding::InvariantFinding;
+use crate::domain::finding::{InvariantFinding, Recheck};
+use crate::domain::saga::activity::SagaActivity;
 use crate::domain::saga::aftermath::AFTER_COMPENSATION;
-use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::stuck::PAST_DEADLINE;
 use crate::domain::saga::{Saga, SagaDefinition};
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::NextStep;
+use crate::sagas::activity;
 use crate::session::context::Context;
 use crate::store::service::health::invariants::InvariantOutcome;
 
-/// What a check would find now.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Recheck {
-    Violated,
-    Gone,
-    /// The query is unknown or has failed, or the check needs probes or a ledger.
-    Unknown,
-}
-
-impl Recheck {
-    fn from_outcome(outcome: &InvariantOutcome, key: &str, details: &mut Value) -> Self {
-        let mut violations = outcome.violations.iter();
-        match violations.find(|violation| violation.key == key) {
-            Some(violation) => {
-                details.clone_from(&violation.details);
-                Self::Violated
-            }
-            None if outcome.is_complete => Self::Gone,
-            None => Self::Unknown,
-        }
+/// Describes the messages of a saga that may still take effect.
+pub fn describe_pending(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    activity: &SagaActivity,
+) -> Vec<String> {
+    activity::abbreviate(context, activity.most_imminent());
+    let mut sentences = activity.warn_before_repair(definition, context.now());
+    if let Some(doubt) = &activity.doubt {
+        sentences.push(format!(
+            "It may have other unfinished messages, because {doubt}."
+        ));
     }
-
-    pub fn still_applies(self) -> Option<bool> {
-        match self {
-            Self::Violated => Some(true),
-            Self::Gone => Some(false),
-            Self::Unknown => None,
-        }
-    }
-
-    /// Says that the finding may be outdated, if that is so.
-    pub fn doubt(self) -> Option<&'static str> {
-        (self == Self::Unknown)
-            .then_some("Can't tell whether it has been corrected since the last check.")
-    }
-
-    /// Says what to do about a finding that only a person can repair. `need` is that of its saga.
-    /// Nothing says which message would correct a violation, so any of the saga's messages might.
-    pub fn advise_fix_by_hand(self, need: Option<&SagaNeed>) -> Option<String> {
-        if let Some(message) = need.and_then(|need| need.message.as_ref()) {
-            let advice = match self {
-                Self::Gone => "If someone has fixed this by hand, that message may repeat the fix.",
-                Self::Violated | Self::Unknown => {
-                    "Look at that message before you fix anything by hand, or the fix may happen \
-                     twice."
-                }
-            };
-            return Some(format!(
-                "{} {}. {advice}",
-                message.name,
-                message.predicate()
-            ));
-        }
-
-        let advice = match self {
-            Self::Gone => return None,
-            _ if need.is_some_and(|need| need.kind == NeedKind::Time) => {
-                "One of its messages was recently replayed or unblocked. Wait for the receiver \
-                 before you fix anything by hand, or the fix may happen twice."
-            }
-            // A message that the service has sent leaves no trace.
-            _ => {
-                "whizbang can't repair this. Before you fix the data by hand, make sure that no \
-                 correction is on its way, such as a pending refund."
-            }
-        };
-        Some(advice.to_owned())
-    }
+    sentences
 }
 
 /// Runs the query of each invariant only once, however many findings it has.
@@ -123,9 +70,21 @@ impl Rechecker {
             self.outcomes.insert(key.clone(), outcome);
         }
         match &self.outcomes[&key] {
-            Some(outcome) => Recheck::from_outcome(outcome, &finding.key, &mut finding.details),
+            Some(outcome) => look_up(outcome, &finding.key, &mut finding.details),
             None => Recheck::Unknown,
         }
+    }
+}
+
+fn look_up(outcome: &InvariantOutcome, key: &str, details: &mut Value) -> Recheck {
+    let mut violations = outcome.violations.iter();
+    match violations.find(|violation| violation.key == key) {
+        Some(violation) => {
+            details.clone_from(&violation.details);
+            Recheck::Violated
+        }
+        None if outcome.is_complete => Recheck::Gone,
+        None => Recheck::Unknown,
     }
 }
 
@@ -155,19 +114,22 @@ async fn fetch_outcome(
 
 /// Suggests the check that closes an open finding once its cause is gone.
 pub fn closing_step(finding: &InvariantFinding) -> Option<NextStep> {
-    let check = match finding.saga_check() {
+    let (check, purpose) = match finding.saga_check() {
         _ if !finding.is_open() => return None,
-        None => command!("invariant check"),
-        Some((saga, PAST_DEADLINE | AFTER_COMPENSATION)) => command!("reconcile {}", quote(saga)),
+        None => (
+            command!("invariant check"),
+            "close the findings that no longer apply",
+        ),
+        Some((saga, PAST_DEADLINE | AFTER_COMPENSATION)) => (
+            command!("reconcile {}", quote(saga)),
+            "close the outdated findings of sagas",
+        ),
         // The others need a ledger, or are closed by a repair.
         Some(_) => return None,
     };
 
     let check = check.for_service(finding.service.as_str());
-    Some(NextStep::new(
-        &check,
-        "close the findings that no longer apply",
-    ))
+    Some(NextStep::new(&check, purpose))
 }
 
 #[cfg(test)]
@@ -198,7 +160,7 @@ mod tests {
             (false, "s-2", (Recheck::Unknown, &recorded)),
         ] {
             let mut details = recorded.clone();
-            let recheck = Recheck::from_outcome(&outcome(is_complete), key, &mut details);
+            let recheck = look_up(&outcome(is_complete), key, &mut details);
             assert_eq!((recheck, &details), expected);
         }
     }

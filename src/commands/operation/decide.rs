@@ -159,7 +159,7 @@ async fn warn_if_outdated(
         let planned = repair.facts.clone().unwrap_or_default();
         match activity::fetch_one(context, definition, saga).await {
             Ok(activity) if activity.doubt.is_none() => {
-                warnings = activity.warn_before_compensation(definition, context.now());
+                warnings = activity.warn_before_repair(definition, context.now());
                 warnings.retain(|warning| !planned.warnings.contains(warning));
                 if let Some(of_messages) = planned.describe_message_change(&activity) {
                     change.get_or_insert(of_messages.to_owned());

@@ -9,10 +9,11 @@ use super::{RepairIntent, news, screen};
 use crate::base::sentences::as_clause;
 use crate::base::text::counted;
 use crate::domain::change::{ItemOutcome, ItemTally};
+use crate::domain::invariant::RepairPolicy;
 use crate::domain::objection::WarningKind;
 use crate::domain::saga::need::SagaNeed;
 use crate::domain::saga::repair::{
-    RepairProposal, describe_irreversible_step, first_unproved_answer,
+    RepairProposal, describe_irreversible_step, first_unproved_answer, holds_money,
 };
 use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::error::{ExitStatus, Result};
@@ -247,13 +248,18 @@ fn suggest_review(
 /// `saga show` sends people here to learn what the probes say, so this doesn't send them back.
 fn suggest_decision(definition: &SagaDefinition, case: &SagaCase) -> NextStep {
     let id = quote(&case.saga_id);
-    let is_ours_to_repair = case.status == Some(SagaStatus::Running)
+    let is_running = case.status == Some(SagaStatus::Running);
+    // A failed saga that still has the money can't be completed, but a person can refund it.
+    let is_unrefunded = case.status == Some(SagaStatus::Failed)
+        && case.policy() != RepairPolicy::Human
+        && holds_money(&case.answers) == Some(true);
+    let is_ours_to_repair = (is_running || is_unrefunded)
         && case.need.is_none()
         && case.open_repair.is_none()
         && !case.answers.is_empty();
     let is_all_done = first_unproved_answer(&case.answers).is_none();
 
-    if is_ours_to_repair && is_all_done && definition.complete.is_some() {
+    if is_ours_to_repair && is_running && is_all_done && definition.complete.is_some() {
         let complete = command!("saga complete {id} --dry-run");
         NextStep::new(&complete, "see what a completion would do")
     } else if is_ours_to_repair && describe_irreversible_step(&case.answers).is_some() {

@@ -355,7 +355,7 @@ pub async fn find_ids(
         .iter()
         .map(|entry| entry.saga.saga_id.to_ascii_lowercase())
         .collect();
-    // The query that failed may have had the others.
+    // The missing ids may belong to the query that failed.
     ids.retain(|id| status == ExitStatus::Ok && !found_ids.contains(&id.to_ascii_lowercase()));
 
     Ok(SagaMatches {

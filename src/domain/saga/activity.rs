@@ -122,6 +122,11 @@ impl SagaMessage {
         self.state == SagaMessageState::Settled || self.is_abandoned()
     }
 
+    /// Whether an unfinished message may run without anyone's help.
+    fn will_run(&self) -> bool {
+        self.dead_letter_id.is_none() || self.state == SagaMessageState::WillBeRetried
+    }
+
     /// Whether a person has chosen that it waits.
     pub fn is_postponed_by_person(&self) -> bool {
         matches!(self.state, SagaMessageState::Postponed(kind) if kind.postponer() == Postponer::Person)
@@ -197,10 +202,7 @@ impl SagaActivity {
 
     /// Says that a message may run without anyone's help, or may just have run, if that is so.
     pub fn describe_under_way(&self, definition: &SagaDefinition, now: Instant) -> Option<String> {
-        let will_run = |message: &&SagaMessage| {
-            message.dead_letter_id.is_none() || message.state == SagaMessageState::WillBeRetried
-        };
-        match self.unfinished().find(will_run) {
+        match self.unfinished().find(|message| message.will_run()) {
             Some(message) => Some(format!("{} {}", message.name, message.predicate())),
             None => self.describe_recent_release(definition, now),
         }
@@ -227,14 +229,18 @@ impl SagaActivity {
         })
     }
 
-    /// Warns a person who is about to compensate the saga of what may still happen.
-    pub fn warn_before_compensation(
-        &self,
-        definition: &SagaDefinition,
-        now: Instant,
-    ) -> Vec<String> {
+    /// The unfinished messages that a warning has room for. Those that will run come first.
+    pub fn most_imminent(&self) -> Vec<&SagaMessage> {
+        let mut messages = Vec::from_iter(self.unfinished());
+        messages.sort_by_key(|message| !message.will_run());
+        messages.truncate(MAX_NAMED_MESSAGES);
+        messages
+    }
+
+    /// Warns a person who is about to compensate or fix the saga of what may still happen.
+    pub fn warn_before_repair(&self, definition: &SagaDefinition, now: Instant) -> Vec<String> {
         let mut warnings = Vec::new();
-        for message in self.unfinished().take(MAX_NAMED_MESSAGES) {
+        for message in self.most_imminent() {
             let (name, id) = (&message.name, message.id());
             warnings.push(format!(
                 "The saga still has {name} {id}, which {}.",
@@ -247,9 +253,7 @@ impl SagaActivity {
             let others = counted(other_count, "more message is", "more messages are");
             warnings.push(format!("{others} unfinished."));
         }
-        if warnings.is_empty()
-            && let Some(requeue) = self.describe_recent_release(definition, now)
-        {
+        if let Some(requeue) = self.describe_recent_release(definition, now) {
             warnings.push(format!("A receiver may still act, because {requeue}."));
         }
         warnings

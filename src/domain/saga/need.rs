@@ -9,7 +9,7 @@ use super::probed::ProbedSaga;
 use super::stuck::StuckCriterion;
 use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::instant::Instant;
-use crate::domain::finding::InvariantFinding;
+use crate::domain::finding::{InvariantFinding, Recheck};
 use crate::domain::judgement::ErrorCause;
 use crate::domain::postponement::Postponer;
 
@@ -180,13 +180,14 @@ impl SagaNeed {
     }
 
     /// The need of a saga whose only known problem is an open finding.
-    pub fn for_violation(status: SagaStatus, finding: &InvariantFinding) -> Self {
+    pub fn for_violation(status: SagaStatus, finding: &InvariantFinding, recheck: Recheck) -> Self {
         let invariant = &finding.invariant;
         let reason = match finding.details["problem"].as_str() {
             Some(problem) if invariant.ends_with(AFTER_COMPENSATION) => {
                 format!("it was compensated, but {problem}")
             }
-            _ => format!("it violates {invariant}"),
+            _ if recheck == Recheck::Violated => format!("it violates {invariant}"),
+            _ => format!("it violated {invariant}"),
         };
         Self::without_message(NeedKind::Decision, reason, status)
     }

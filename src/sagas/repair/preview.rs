@@ -235,7 +235,7 @@ pub fn find_warnings(
                 .as_deref()
                 .map(as_sentence),
         );
-        warnings.extend(activity.warn_before_compensation(task.definition, history.read_at));
+        warnings.extend(activity.warn_before_repair(task.definition, history.read_at));
 
         let is_all_done = first_unproved_answer(answers).is_none();
         // A job's policy has already chosen between the two repairs.

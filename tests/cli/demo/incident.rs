@@ -130,7 +130,7 @@ async fn a_double_charge_is_not_left_to_a_person_while_its_refund_waits() {
 
     let shown = demo.run_on_profile(&["saga", "show", &saga]);
 
-    shown.assert_stdout_contains("before you fix anything by hand");
+    shown.assert_stdout_contains("still has RefundPayment");
     assert!(shown.next_steps()[0].starts_with("stream blocked"));
 
     demo.run_on_profile(&["demo", "work"]).expect_status(0);
@@ -139,6 +139,55 @@ async fn a_double_charge_is_not_left_to_a_person_while_its_refund_waits() {
     assert!(shown.next_steps()[0].starts_with("invariant check"));
     let probed = demo.run_on_profile(&["saga", "probe", &saga, "-o", "json"]);
     assert_eq!(probed.json()["summary"]["repeated"], 0);
+}
+
+/// Lets a paid checkout fail without a refund, records its findings, and returns its id.
+async fn fail_without_refund(demo: &Demo) -> String {
+    let sql = "UPDATE checkouts SET state = 'FAILED', updated_at = now()
+                WHERE total = 11.50 RETURNING checkout_id::text";
+    let db = &mut demo.connect().await;
+    let saga = sqlx::query_scalar(sql).fetch_one(db).await.unwrap();
+    demo.run_on_profile(&["invariant", "check"]);
+    saga
+}
+
+#[suite::test]
+async fn the_screens_lead_to_the_refund_of_a_failed_checkout() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    let saga = fail_without_refund(&demo).await;
+
+    let mut screen = demo.run_on_profile(&["saga", "show", &saga]);
+    for expected in ["reconcile", "saga compensate"] {
+        let step = screen.next_steps()[0].to_owned();
+        assert!(step.starts_with(expected), "{screen:#?}");
+        screen = demo.run(&Vec::from_iter(step.split(' ')));
+    }
+
+    screen.assert_stdout_contains("refunds 11.50 EUR");
+}
+
+#[suite::test]
+async fn a_refund_by_hand_draws_a_warning_while_another_is_queued() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    let saga = fail_without_refund(&demo).await;
+    let sql = format!(
+        "UPDATE wh_outbox SET stream_id = '{saga}' WHERE message_type LIKE '%RefundPayment%';
+         INSERT INTO payments VALUES ('by hand', '{saga}', -11.50, 'EUR', now())"
+    );
+    demo.connect()
+        .await
+        .execute(sqlx::AssertSqlSafe(sql))
+        .await
+        .unwrap();
+
+    for topic in ["saga", "finding"] {
+        let shown = demo.run_on_profile(&[topic, "show", &saga]);
+        shown.assert_stdout_contains("no longer violates captured-for-nothing");
+        shown.assert_stdout_contains("a message may repeat the fix");
+        shown.assert_stdout_contains("still has RefundPayment");
+    }
 }
 
 #[suite::test]

@@ -97,7 +97,7 @@ async fn a_query_that_fails_proves_no_correction() {
         for topic in ["saga", "finding"] {
             let show = whizbang(&db, &[topic, "show", &saga]).env("WHIZBANG_DATABASE_URL", &url);
             let shown = show.run().expect_status(0);
-            shown.assert_stdout_contains("Can't tell whether it has been corrected");
+            shown.assert_stdout_contains("Can't tell whether the violation has been corrected");
             shown.assert_stderr_contains("could not check captured-twice again");
         }
     };
@@ -140,13 +140,22 @@ async fn a_saga_that_cannot_be_read_is_not_called_missing() {
 async fn a_waiting_message_is_named_before_and_after_a_fix_by_hand() {
     let db = database().await;
     let saga = paid_twice(&db).await;
-    db.insert(Row::outbox().stream(saga.parse().unwrap())).await;
+    let stream = saga.parse().unwrap();
+    // These are worse off than the refund, but must not hide it.
+    for _ in 0..3 {
+        let unrelated = DeadLetter::outbox().stream(stream).needs_decision();
+        db.insert(unrelated).await;
+    }
+    let queued = db.insert(Row::outbox().stream(stream)).await;
 
-    for (refund, warning) in [(0, "may happen twice"), (-10, "may repeat the fix")] {
+    for (refund, warning) in [
+        (0, "Before you fix the data by hand"),
+        (-10, "may repeat the fix"),
+    ] {
         book(&db, &saga, refund).await;
         for topic in ["saga", "finding"] {
             let shown = run(&db, &[topic, "show", &saga]);
-            shown.assert_stdout_contains("is still in its queue");
+            shown.assert_stdout_contains(&format!("{queued}, which is still in its queue"));
             shown.assert_stdout_contains(warning);
         }
     }
@@ -175,9 +184,11 @@ async fn a_replayed_message_may_still_correct_a_violation() {
     run(&db, &[&replay[..], &overrides].concat());
     // The service publishes the message.
     db.execute("DELETE FROM orders_svc.wh_outbox").await;
+    let unrelated = DeadLetter::outbox().stream(saga.parse().unwrap());
+    db.insert(unrelated.needs_decision()).await;
 
     for topic in ["saga", "finding"] {
-        run(&db, &[topic, "show", &saga]).assert_stdout_contains("Wait for the receiver");
+        run(&db, &[topic, "show", &saga]).assert_stdout_contains("A receiver may still act");
     }
 }
 
@@ -196,5 +207,5 @@ async fn a_saga_that_has_ended_is_no_longer_past_its_deadline() {
     shown.assert_stdout_contains("succeeded");
     let probe = format!("saga probe {saga}");
     assert_eq!(shown.next_steps(), ["reconcile checkout", &probe]);
-    run(&db, &["finding", "show", &saga]).assert_stdout_contains("Saga's state  COMPLETED");
+    run(&db, &["finding", "show", &saga]).assert_stdout_contains("Saga state  COMPLETED");
 }

@@ -8,11 +8,11 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::list::selected_services;
-use super::recheck::{Recheck, Rechecker, closing_step};
+use super::recheck::{Rechecker, closing_step, describe_pending};
 use crate::base::ids::{IdSpace, parse_uuid};
 use crate::base::text::escape_terminal;
 use crate::commands::saga::sources::SagaWithDefinition;
-use crate::domain::finding::{FindingChange, InvariantFinding};
+use crate::domain::finding::{FindingChange, InvariantFinding, Recheck};
 use crate::domain::invariant::{RepairPolicy, ViolationRemedy};
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::need::SagaNeed;
@@ -124,6 +124,7 @@ async fn read_findings(
             history: histories.remove(&finding.finding_id).unwrap_or_default(),
             remedy: suggest_remedy(&finding, &related, sagas),
             need: None,
+            pending: Vec::new(),
             saga_state: None,
             recheck: Recheck::Unknown,
             finding,
@@ -140,20 +141,25 @@ async fn bring_up_to_date(context: &mut Context<'_>, rows: &mut [FindingWithHist
         let saga = saga.as_ref().map(|it| (&it.definition, &it.saga));
         row.recheck = rechecker.recheck(context, &mut row.finding, saga).await;
 
+        let mut need = None;
         if let Some((definition, saga)) = saga {
-            let needs = needs::find(context, definition, &[saga]).await;
-            row.need = needs.ok().and_then(|mut needs| needs.pop());
             row.saga_state.clone_from(&saga.state);
+            if let Ok((found, activity)) = needs::find_one(context, definition, saga).await {
+                row.pending = describe_pending(context, definition, &activity);
+                need = Some(found);
+            }
         }
 
         if row.recheck == Recheck::Gone {
             row.remedy = None;
-        } else if let Some((command, purpose)) = row
-            .need_before_repair()
-            .and_then(needs::command_for_message)
+        } else if let Some(need) = need
+            && let Some((command, purpose)) = needs::command_for_message(&need)
+            && (need.status.is_terminal() == Some(false) || !row.finding.is_repaired_by_hand())
         {
+            // No job repairs a saga that waits for a message.
             let command = command.for_service(row.finding.service.as_str());
             row.remedy = Some(ViolationRemedy { command, purpose });
+            row.need = Some(need);
         }
     }
 }
@@ -191,22 +197,14 @@ pub struct FindingWithHistory {
     finding: InvariantFinding,
     history: Vec<FindingChange>,
     remedy: Option<ViolationRemedy>,
-    /// What its saga needs, if the finding is open and the saga could be read.
+    /// What its saga needs first, if that waits for a message.
     need: Option<SagaNeed>,
-    /// The state of that saga.
+    /// The sentences about its saga's messages that may still take effect.
+    pending: Vec<String>,
+    /// The current state of its saga, if the finding is open.
     saga_state: Option<String>,
     /// Unknown unless the finding is open.
     recheck: Recheck,
-}
-
-impl FindingWithHistory {
-    /// What the saga needs first, if it waits for a message. No job repairs such a saga.
-    fn need_before_repair(&self) -> Option<&SagaNeed> {
-        self.need.as_ref().filter(|need| {
-            let is_unfinished = need.status.is_terminal() == Some(false);
-            need.message.is_some() && (is_unfinished || !self.finding.is_repaired_by_hand())
-        })
-    }
 }
 
 /// Suggests how to fix an open finding. `related` must include all findings of its saga.
@@ -261,7 +259,7 @@ fn next_steps(row: &FindingWithHistory, sagas: &[SagaDefinition]) -> Vec<NextSte
     let close = closing_step(&row.finding).filter(|_| row.recheck != Recheck::Violated);
 
     // Resolving a finding fixes nothing, so it is the last resort.
-    let steps = if row.finding.is_repaired_by_hand() && row.need_before_repair().is_none() {
+    let steps = if row.finding.is_repaired_by_hand() && row.need.is_none() {
         [show_saga, close, remedy]
     } else {
         [show_saga, remedy, close]

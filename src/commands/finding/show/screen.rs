@@ -3,9 +3,8 @@
 use super::FindingWithHistory;
 use crate::base::sentences::capitalize;
 use crate::base::text::counted;
-use crate::commands::finding::recheck::Recheck;
 use crate::commands::invariant::details::{detail_rows, labelled_values};
-use crate::domain::finding::{FindingChange, InvariantFinding};
+use crate::domain::finding::{FindingChange, InvariantFinding, Recheck};
 use crate::domain::invariant::BuiltInInvariant;
 use crate::domain::saga::aftermath::AFTER_COMPENSATION;
 use crate::domain::saga::need::SagaNeed;
@@ -63,14 +62,13 @@ fn headline(finding: &InvariantFinding, recheck: Recheck) -> String {
         Recheck::Unknown if finding.is_resolved() => {
             format!("{subject} violated {invariant}, and an operator resolved it.")
         }
-        Recheck::Unknown => format!("{subject} no longer violated {invariant} at the last check."),
+        Recheck::Unknown => format!("{subject} didn't violate {invariant} at the last check."),
     }
 }
 
 fn explain(row: &FindingWithHistory) -> Vec<String> {
     let finding = &row.finding;
-    let first_need = row.need_before_repair();
-    let mut sentences = Vec::from_iter(first_need.map(SagaNeed::sentence));
+    let mut sentences = Vec::from_iter(row.need.as_ref().map(SagaNeed::sentence));
     if let Some(built_in) = finding.built_in_invariant() {
         sentences.push(format!("The rule is that {}.", built_in.rule()));
     }
@@ -84,12 +82,10 @@ fn explain(row: &FindingWithHistory) -> Vec<String> {
         _ => "This is a warning.",
     };
     sentences.push(standing.to_owned());
-    sentences.extend(row.recheck.doubt().map(str::to_owned));
 
     let can_be_retried = finding.invariant.ends_with(COMPENSATION_FAILED);
-    if finding.is_repaired_by_hand() && first_need.is_none() && !can_be_retried {
-        sentences.extend(row.recheck.advise_fix_by_hand(row.need.as_ref()));
-    }
+    let is_fixed_by_hand = !finding.is_symptom_of_stuck_saga() && !can_be_retried;
+    sentences.extend(row.recheck.warnings(is_fixed_by_hand, &row.pending));
     if finding.needs_approval && row.recheck != Recheck::Gone {
         sentences
             .push("Resolving it by hand needs an approval, because money is at risk.".to_owned());
@@ -120,7 +116,7 @@ fn fields(row: &FindingWithHistory, layout: &Layout) -> [(&'static str, Option<T
         .as_ref()
         .filter(|_| row.recheck == Recheck::Gone);
     [
-        ("Saga's state", saga_state.map(Text::data)),
+        ("Saga state", saga_state.map(Text::data)),
         ("Finding", Some(finding.finding_id.to_string().into())),
         ("Service", Some(Text::data(&finding.service))),
         ("Saga", other_saga_id.map(Text::data)),

@@ -1,8 +1,8 @@
 //! Works out what one saga needs, and which commands to suggest for it.
 
 use crate::base::ids::IdSpace;
-use crate::commands::finding::recheck::{Recheck, Rechecker, closing_step};
-use crate::domain::finding::InvariantFinding;
+use crate::commands::finding::recheck::{Rechecker, closing_step, describe_pending};
+use crate::domain::finding::{InvariantFinding, Recheck};
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::need::SagaNeed;
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
@@ -51,9 +51,7 @@ pub(super) async fn find(
         });
     }
 
-    let need = needs::find(context, definition, &[saga])
-        .await?
-        .swap_remove(0);
+    let (need, activity) = needs::find_one(context, definition, saga).await?;
     // The advice is about a finding that may still apply, and first about one that needs a person.
     let first = open
         .iter()
@@ -64,18 +62,25 @@ pub(super) async fn find(
 
     let mut advice = match first {
         None => advise_repair(definition, saga, need, definition.repair),
-        Some((finding, Recheck::Gone)) => advise_closing(finding, &need),
-        Some((finding, recheck)) if finding.is_repaired_by_hand() => {
+        Some((finding, recheck)) if *recheck == Recheck::Gone || finding.is_repaired_by_hand() => {
             let ids = [finding.finding_id];
             context.console.abbreviate(IdSpace::Findings, ids);
-            advise_fix_by_hand(finding, *recheck, &need)
+            let pending = describe_pending(context, definition, &activity);
+
+            let mut advice = advise_on_finding(finding, *recheck, need.status);
+            advice.remarks.extend(recheck.warnings(true, &pending));
+            if let Some(message) = activity.most_imminent().first() {
+                let (command, purpose) = needs::command_to_inspect(message);
+                advice.steps.insert(0, NextStep::new(&command, purpose));
+            }
+            advice
         }
-        Some((finding, _)) => {
+        Some((finding, recheck)) => {
             let is_waiting = need.message.is_some() || need.operation_id.is_some();
             let need = if is_waiting {
                 need
             } else {
-                SagaNeed::for_violation(need.status, finding)
+                SagaNeed::for_violation(need.status, finding, *recheck)
             };
             advise_repair(definition, saga, need, finding.repair.parse().ok())
         }
@@ -91,11 +96,6 @@ pub(super) async fn find(
 fn probe_step(definition: &SagaDefinition, saga: &Saga, purpose: &str) -> Option<NextStep> {
     let probe = command!("saga probe {}", quote(&saga.saga_id));
     (!definition.probes.is_empty()).then(|| NextStep::new(&probe, purpose))
-}
-
-fn message_step(need: &SagaNeed) -> Option<NextStep> {
-    let (command, purpose) = needs::command_for_message(need)?;
-    Some(NextStep::new(&command, purpose))
 }
 
 fn advise_repair(
@@ -121,36 +121,33 @@ fn advise_repair(
     }
 }
 
-/// Advises on a saga none of whose open findings applies any more.
-fn advise_closing(finding: &InvariantFinding, need: &SagaNeed) -> SagaAdvice {
-    let mut advice = SagaAdvice::default();
-    advice.remarks.push(format!(
-        "It no longer violates {}, but that finding stays open until the next check.",
-        finding.invariant
-    ));
-    if finding.is_repaired_by_hand() {
-        let warning = Recheck::Gone.advise_fix_by_hand(Some(need));
-        advice.remarks.extend(warning);
-        advice.steps.extend(message_step(need));
+/// Advises on a finding that no command repairs, or that no longer applies.
+fn advise_on_finding(
+    finding: &InvariantFinding,
+    recheck: Recheck,
+    status: SagaStatus,
+) -> SagaAdvice {
+    let steps = Vec::from_iter(closing_step(finding).filter(|_| recheck != Recheck::Violated));
+    if recheck == Recheck::Gone {
+        let remark = format!(
+            "It no longer violates {}, but that finding stays open until the next check.",
+            finding.invariant
+        );
+        return SagaAdvice {
+            remarks: vec![remark],
+            steps,
+            ..SagaAdvice::default()
+        };
     }
-    advice.steps.extend(closing_step(finding));
-    advice
-}
 
-fn advise_fix_by_hand(finding: &InvariantFinding, recheck: Recheck, need: &SagaNeed) -> SagaAdvice {
-    let doubt = recheck.doubt().map(str::to_owned);
-    let warning = recheck.advise_fix_by_hand(Some(need));
-    let check = closing_step(finding).filter(|_| recheck == Recheck::Unknown);
     let resolve = command!("finding resolve {} --evidence '..'", finding.finding_id);
-
     SagaAdvice {
-        need: Some(SagaNeed::for_violation(need.status, finding)),
-        remarks: doubt.into_iter().chain(warning).collect(),
-        violations: Vec::new(),
-        steps: message_step(need).into_iter().chain(check).collect(),
+        need: Some(SagaNeed::for_violation(status, finding, recheck)),
+        steps,
         last_resort: Some(NextStep::new(
             &resolve,
             "resolve it after fixing it by hand",
         )),
+        ..SagaAdvice::default()
     }
 }
