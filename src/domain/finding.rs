@@ -106,21 +106,12 @@ impl InvariantFinding {
     }
 }
 
-const MAY_BE_GONE: &str =
-    "Can't tell whether the violation has been corrected since the last check.";
-
-// A message that the service has sent leaves no trace, so this applies even if none is pending.
-const BEFORE_FIX_BY_HAND: &str = "whizbang can't repair this. Before you fix the data by hand, \
-                                  make sure that no correction is on its way, such as a refund.";
-
-const AFTER_FIX_BY_HAND: &str = "If someone has fixed this by hand, a message may repeat the fix.";
-
-/// What a check of an open finding would find now.
+/// What a check of a finding would find now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Recheck {
     Violated,
     Gone,
-    /// The query is unknown or has failed, or the check needs probes or a ledger.
+    /// The finding isn't open, its query is unknown or has failed, or it needs probes or a ledger.
     Unknown,
 }
 
@@ -131,25 +122,6 @@ impl Recheck {
             Self::Gone => Some(false),
             Self::Unknown => None,
         }
-    }
-
-    /// Warns of what a person must know before acting on an open finding. `pending` are the
-    /// sentences about its saga's messages. Nothing says which of those would correct a violation,
-    /// so any of them might.
-    pub fn warnings(self, is_fixed_by_hand: bool, pending: &[String]) -> Vec<String> {
-        let mut warnings = Vec::new();
-        if self == Self::Unknown {
-            warnings.push(MAY_BE_GONE.to_owned());
-        }
-
-        let advice = match self {
-            Self::Gone if !pending.is_empty() => AFTER_FIX_BY_HAND,
-            Self::Violated | Self::Unknown if is_fixed_by_hand => BEFORE_FIX_BY_HAND,
-            _ => return warnings,
-        };
-        warnings.push(advice.to_owned());
-        warnings.extend_from_slice(pending);
-        warnings
     }
 }
 

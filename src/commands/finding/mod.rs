@@ -1,5 +1,6 @@
 //! `whizbang finding`: subcommands that show and resolve recorded violations of invariants.
 
+pub mod fix_by_hand;
 pub mod list;
 pub mod recheck;
 pub mod resolve;

@@ -9,31 +9,13 @@ use serde_json::Value;
 
 use crate::commands::invariant::check::run_query;
 use crate::domain::finding::{InvariantFinding, Recheck};
-use crate::domain::saga::activity::SagaActivity;
 use crate::domain::saga::aftermath::AFTER_COMPENSATION;
 use crate::domain::saga::stuck::PAST_DEADLINE;
 use crate::domain::saga::{Saga, SagaDefinition};
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::NextStep;
-use crate::sagas::activity;
 use crate::session::context::Context;
 use crate::store::service::health::invariants::InvariantOutcome;
-
-/// Describes the messages of a saga that may still take effect.
-pub fn describe_pending(
-    context: &mut Context<'_>,
-    definition: &SagaDefinition,
-    activity: &SagaActivity,
-) -> Vec<String> {
-    activity::abbreviate(context, activity.most_imminent());
-    let mut sentences = activity.warn_before_repair(definition, context.now());
-    if let Some(doubt) = &activity.doubt {
-        sentences.push(format!(
-            "It may have other unfinished messages, because {doubt}."
-        ));
-    }
-    sentences
-}
 
 /// Runs the query of each invariant only once, however many findings it has.
 #[derive(Default)]
@@ -43,7 +25,7 @@ pub struct Rechecker {
 }
 
 impl Rechecker {
-    /// Checks an open finding again, and updates its details, because the amount may have changed.
+    /// Checks a finding again if it is open, and updates its details, whose amount may have changed.
     /// `saga` is the finding's saga, if that could be read.
     pub async fn recheck(
         &mut self,
@@ -51,6 +33,9 @@ impl Rechecker {
         finding: &mut InvariantFinding,
         saga: Option<(&SagaDefinition, &Saga)>,
     ) -> Recheck {
+        if !finding.is_open() {
+            return Recheck::Unknown;
+        }
         if finding.is_past_deadline() {
             let now = context.now();
             return match saga {
@@ -94,6 +79,7 @@ async fn fetch_outcome(
     finding: &InvariantFinding,
 ) -> Option<InvariantOutcome> {
     let name = &finding.invariant;
+    // The session has already warned if it ignores the configuration file.
     let invariants = context.invariants().ok()?;
     let Some(invariant) = invariants.iter().find(|it| it.name == *name) else {
         if finding.saga_check().is_none() {

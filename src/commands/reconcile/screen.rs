@@ -212,7 +212,7 @@ fn headline(kind: &str, cases: &[SagaCase], intent: RepairIntent, is_complete: b
             format!("{problems} None can be repaired automatically.")
         }
         RepairIntent::Propose if early_count > 0 => format!(
-            "{problems} {} can be repaired ({early_count} may be in progress).",
+            "{problems} {} can be repaired, {early_count} of which may be active.",
             proposed.len()
         ),
         RepairIntent::Propose => format!("{problems} {} can be repaired.", proposed.len()),

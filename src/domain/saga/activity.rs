@@ -242,10 +242,7 @@ impl SagaActivity {
         let mut warnings = Vec::new();
         for message in self.most_imminent() {
             let (name, id) = (&message.name, message.id());
-            warnings.push(format!(
-                "The saga still has {name} {id}, which {}.",
-                message.predicate()
-            ));
+            warnings.push(format!("The saga's {name} {id} {}.", message.predicate()));
         }
 
         let other_count = self.unfinished().skip(MAX_NAMED_MESSAGES).count();

@@ -91,7 +91,7 @@ impl SagaDefinition {
             super::library::judge(self, saga, now, &mut judgement);
         }
 
-        // A change to a state that it can't leave is no progress.
+        // A recent change doesn't excuse a saga that is stuck for another reason.
         judgement.is_slow &= judgement.reasons.is_empty();
         Some(judgement)
     }

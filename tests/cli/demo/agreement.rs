@@ -182,7 +182,7 @@ fn a_compensation_says_what_it_cancels_and_what_must_not_run_afterwards() {
 
     let program = demo.command(&["--profile", "demo", "saga", "compensate", "8c35bd97"]);
     let mut repair = program.spawn_on_terminal();
-    repair.expect("The saga still has CapturePayment");
+    repair.expect("The saga's CapturePayment");
     repair.expect("Reason");
     repair.send_line("r");
     repair.expect("[y/N]");

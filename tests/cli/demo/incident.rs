@@ -130,7 +130,7 @@ async fn a_double_charge_is_not_left_to_a_person_while_its_refund_waits() {
 
     let shown = demo.run_on_profile(&["saga", "show", &saga]);
 
-    shown.assert_stdout_contains("still has RefundPayment");
+    shown.assert_stdout_contains("saga's RefundPayment");
     assert!(shown.next_steps()[0].starts_with("stream blocked"));
 
     demo.run_on_profile(&["demo", "work"]).expect_status(0);
@@ -185,9 +185,26 @@ async fn a_refund_by_hand_draws_a_warning_while_another_is_queued() {
     for topic in ["saga", "finding"] {
         let shown = demo.run_on_profile(&[topic, "show", &saga]);
         shown.assert_stdout_contains("no longer violates captured-for-nothing");
-        shown.assert_stdout_contains("a message may repeat the fix");
-        shown.assert_stdout_contains("still has RefundPayment");
+        shown.assert_stdout_contains("would repeat the fix");
+        shown.assert_stdout_contains("saga's RefundPayment");
     }
+}
+
+#[suite::test]
+async fn a_failed_refund_that_was_made_by_hand_draws_a_warning() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    demo.run_on_profile(&["invariant", "check"]);
+    let sql = "INSERT INTO payments
+               SELECT 'by hand', checkout_id, -total, currency, now() FROM checkouts
+                WHERE state = 'COMPENSATION_FAILED' AND total = 57.86 RETURNING checkout_id::text";
+    let db = &mut demo.connect().await;
+    let saga: String = sqlx::query_scalar(sql).fetch_one(db).await.unwrap();
+
+    let shown = demo.run_on_profile(&["saga", "show", &saga]);
+
+    shown.assert_stdout_contains("no longer violates captured-for-nothing");
+    shown.assert_stdout_contains("would repeat the fix");
 }
 
 #[suite::test]

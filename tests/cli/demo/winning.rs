@@ -74,7 +74,7 @@ impl Player {
         assert!(fits || is_document, "{}", self.transcript);
 
         if output.stdout.contains("7 can be repaired") {
-            output.assert_stdout_contains("may be in progress");
+            output.assert_stdout_contains("may be active");
         }
         for id in line.split(' ').filter(|word| is_short_id(word)) {
             assert!(output.stdout.contains(id), "{}", self.transcript);

@@ -148,17 +148,19 @@ async fn a_waiting_message_is_named_before_and_after_a_fix_by_hand() {
     }
     let queued = db.insert(Row::outbox().stream(stream)).await;
 
-    for (refund, warning) in [
-        (0, "Before you fix the data by hand"),
-        (-10, "may repeat the fix"),
-    ] {
-        book(&db, &saga, refund).await;
+    let assert_warns = |warning| {
         for topic in ["saga", "finding"] {
             let shown = run(&db, &[topic, "show", &saga]);
-            shown.assert_stdout_contains(&format!("{queued}, which is still in its queue"));
+            shown.assert_stdout_contains(&format!("{queued} is still in its queue"));
             shown.assert_stdout_contains(warning);
         }
-    }
+    };
+
+    assert_warns("Before you fix the data by hand");
+    book(&db, &saga, -10).await;
+    assert_warns("would repeat the fix");
+    run(&db, &["invariant", "check", "captured-twice"]);
+    assert_warns("would repeat the fix");
 }
 
 #[suite::test]
@@ -184,11 +186,28 @@ async fn a_replayed_message_may_still_correct_a_violation() {
     run(&db, &[&replay[..], &overrides].concat());
     // The service publishes the message.
     db.execute("DELETE FROM orders_svc.wh_outbox").await;
+    let shown = run(&db, &["saga", "show", &saga]).stdout;
+    assert!(!shown.contains("didn't run"), "{shown}");
+
     let unrelated = DeadLetter::outbox().stream(saga.parse().unwrap());
     db.insert(unrelated.needs_decision()).await;
 
     for topic in ["saga", "finding"] {
         run(&db, &[topic, "show", &saga]).assert_stdout_contains("A receiver may still act");
+    }
+}
+
+#[suite::test]
+async fn only_a_saga_that_has_ended_warns_of_an_ordinary_message() {
+    let db = database().await;
+    for (number, state, is_named) in [(1, "PAID", false), (2, "FAILED", true)] {
+        let saga = checkout(number, state).insert(&db).await;
+        db.insert(Row::outbox().stream(saga.parse().unwrap())).await;
+
+        let shown = run(&db, &["saga", "show", &saga]).stdout;
+
+        assert_eq!(shown.contains("is still in its queue"), is_named, "{shown}");
+        assert!(!shown.contains("by hand"), "{shown}");
     }
 }
 

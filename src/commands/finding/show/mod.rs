@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 use clap::Args;
 use uuid::Uuid;
 
+use super::fix_by_hand::FixByHand;
 use super::list::selected_services;
-use super::recheck::{Rechecker, closing_step, describe_pending};
+use super::recheck::{Rechecker, closing_step};
 use crate::base::ids::{IdSpace, parse_uuid};
 use crate::base::text::escape_terminal;
 use crate::commands::saga::sources::SagaWithDefinition;
@@ -133,33 +134,28 @@ async fn read_findings(
     Ok(rows)
 }
 
-/// Checks each open finding again, and adapts its remedy to what is true now.
+/// Checks each finding again, and adapts its remedy to what is true now.
 async fn bring_up_to_date(context: &mut Context<'_>, rows: &mut [FindingWithHistory]) {
     let mut rechecker = Rechecker::default();
-    for row in rows.iter_mut().filter(|row| row.finding.is_open()) {
+    for row in rows {
         let saga = find_saga(context, &row.finding).await;
         let saga = saga.as_ref().map(|it| (&it.definition, &it.saga));
         row.recheck = rechecker.recheck(context, &mut row.finding, saga).await;
-
-        let mut need = None;
-        if let Some((definition, saga)) = saga {
-            row.saga_state.clone_from(&saga.state);
-            if let Ok((found, activity)) = needs::find_one(context, definition, saga).await {
-                row.pending = describe_pending(context, definition, &activity);
-                need = Some(found);
-            }
-        }
-
         if row.recheck == Recheck::Gone {
             row.remedy = None;
-        } else if let Some(need) = need
-            && let Some((command, purpose)) = needs::command_for_message(&need)
-            && (need.status.is_terminal() == Some(false) || !row.finding.is_repaired_by_hand())
-        {
-            // No job repairs a saga that waits for a message.
-            let command = command.for_service(row.finding.service.as_str());
-            row.remedy = Some(ViolationRemedy { command, purpose });
-            row.need = Some(need);
+        }
+
+        let Some((definition, saga)) = saga else {
+            continue;
+        };
+        row.saga_state.clone_from(&saga.state);
+        match needs::find_one(context, definition, saga).await {
+            Ok((need, activity)) => {
+                let fix = FixByHand::of(&row.finding, row.recheck);
+                row.pending = fix.describe_pending(context, definition, &activity);
+                row.defer_to(need);
+            }
+            Err(error) => context.console.warn(&error.message_with_causes()),
         }
     }
 }
@@ -201,10 +197,23 @@ pub struct FindingWithHistory {
     need: Option<SagaNeed>,
     /// The sentences about its saga's messages that may still take effect.
     pending: Vec<String>,
-    /// The current state of its saga, if the finding is open.
+    /// The current state of its saga.
     saga_state: Option<String>,
-    /// Unknown unless the finding is open.
     recheck: Recheck,
+}
+
+impl FindingWithHistory {
+    /// Replaces the remedy if the saga waits for a message, because no job repairs such a saga.
+    fn defer_to(&mut self, need: SagaNeed) {
+        if let Some(remedy) = &mut self.remedy
+            && let Some((command, purpose)) = needs::command_for_message(&need)
+            && (need.status.is_terminal() == Some(false) || !self.finding.is_repaired_by_hand())
+        {
+            let command = command.for_service(self.finding.service.as_str());
+            *remedy = ViolationRemedy { command, purpose };
+            self.need = Some(need);
+        }
+    }
 }
 
 /// Suggests how to fix an open finding. `related` must include all findings of its saga.

@@ -3,13 +3,13 @@
 use super::FindingWithHistory;
 use crate::base::sentences::capitalize;
 use crate::base::text::counted;
+use crate::commands::finding::fix_by_hand::{FixByHand, MAY_BE_CORRECTED};
 use crate::commands::invariant::details::{detail_rows, labelled_values};
 use crate::domain::finding::{FindingChange, InvariantFinding, Recheck};
 use crate::domain::invariant::BuiltInInvariant;
 use crate::domain::saga::aftermath::AFTER_COMPENSATION;
 use crate::domain::saga::need::SagaNeed;
 use crate::output::format::{Entry, Layout, Screen, Text};
-use crate::sagas::findings::COMPENSATION_FAILED;
 
 pub(super) fn draw(rows: &[FindingWithHistory], layout: &Layout) -> Screen {
     let mut screen = Screen::default();
@@ -72,23 +72,23 @@ fn explain(row: &FindingWithHistory) -> Vec<String> {
     if let Some(built_in) = finding.built_in_invariant() {
         sentences.push(format!("The rule is that {}.", built_in.rule()));
     }
-    if !finding.is_open() {
-        return sentences;
+
+    let may_apply = finding.is_open() && row.recheck != Recheck::Gone;
+    let standing = match row.recheck {
+        _ if !finding.is_open() => None,
+        Recheck::Gone => Some("The finding stays open until the next check."),
+        _ if finding.is_critical() => Some("This is critical."),
+        _ => Some("This is a warning."),
+    };
+    sentences.extend(standing.map(str::to_owned));
+    if may_apply && row.recheck == Recheck::Unknown {
+        sentences.push(MAY_BE_CORRECTED.to_owned());
     }
 
-    let standing = match row.recheck {
-        Recheck::Gone => "The finding stays open until the next check.",
-        _ if finding.is_critical() => "This is critical.",
-        _ => "This is a warning.",
-    };
-    sentences.push(standing.to_owned());
-
-    let can_be_retried = finding.invariant.ends_with(COMPENSATION_FAILED);
-    let is_fixed_by_hand = !finding.is_symptom_of_stuck_saga() && !can_be_retried;
-    sentences.extend(row.recheck.warnings(is_fixed_by_hand, &row.pending));
-    if finding.needs_approval && row.recheck != Recheck::Gone {
+    sentences.extend(FixByHand::of(finding, row.recheck).warn(&row.pending));
+    if may_apply && finding.needs_approval {
         sentences
-            .push("Resolving it by hand needs an approval, because money is at risk.".to_owned());
+            .push("Resolving the finding needs an approval, because money is at risk.".to_owned());
     }
     sentences
 }

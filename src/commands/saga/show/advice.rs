@@ -1,7 +1,8 @@
 //! Works out what one saga needs, and which commands to suggest for it.
 
 use crate::base::ids::IdSpace;
-use crate::commands::finding::recheck::{Rechecker, closing_step, describe_pending};
+use crate::commands::finding::fix_by_hand::{FixByHand, MAY_BE_CORRECTED};
+use crate::commands::finding::recheck::closing_step;
 use crate::domain::finding::{InvariantFinding, Recheck};
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::need::SagaNeed;
@@ -27,53 +28,35 @@ pub(super) struct SagaAdvice {
 
 pub(super) async fn find(
     context: &mut Context<'_>,
-    rechecker: &mut Rechecker,
     definition: &SagaDefinition,
     saga: &Saga,
     is_stuck: bool,
-    findings: Vec<InvariantFinding>,
+    findings: &[(InvariantFinding, Recheck)],
 ) -> Result<SagaAdvice> {
-    let mut open = Vec::new();
-    for mut finding in findings {
-        if finding.is_open() && !(is_stuck && finding.is_symptom_of_stuck_saga()) {
-            let recheck = rechecker.recheck(context, &mut finding, Some((definition, saga)));
-            let recheck = recheck.await;
-            open.push((finding, recheck));
-        }
-    }
-
     let has_ended = definition.status(saga).is_terminal() == Some(true);
     let probe = probe_step(definition, saga, "ask which steps took effect");
-    if !is_stuck && open.is_empty() {
+    if !is_stuck && !has_ended && findings.is_empty() {
         return Ok(SagaAdvice {
-            steps: Vec::from_iter(probe.filter(|_| !has_ended)),
+            steps: Vec::from_iter(probe),
             ..SagaAdvice::default()
         });
     }
 
     let (need, activity) = needs::find_one(context, definition, saga).await?;
-    // The advice is about a finding that may still apply, and first about one that needs a person.
-    let first = open
-        .iter()
-        .min_by_key(|(finding, recheck)| {
-            (*recheck == Recheck::Gone, !finding.is_repaired_by_hand())
-        })
-        .filter(|_| !is_stuck && need.status != SagaStatus::CompensationFailed);
+    let open = findings.iter().filter(|(finding, _)| finding.is_open());
+    let (gone, applying): (Vec<_>, Vec<_>) = open.partition(|(_, it)| *it == Recheck::Gone);
+    let first = applying.iter().find(|(it, _)| it.is_repaired_by_hand());
+    let first = first.or(applying.first());
 
+    let has_failed_repair = first.is_some() && need.status == SagaStatus::CompensationFailed;
     let mut advice = match first {
-        None => advise_repair(definition, saga, need, definition.repair),
-        Some((finding, recheck)) if *recheck == Recheck::Gone || finding.is_repaired_by_hand() => {
+        _ if is_stuck || has_failed_repair => {
+            advise_repair(definition, saga, need, definition.repair)
+        }
+        Some((finding, recheck)) if finding.is_repaired_by_hand() => {
             let ids = [finding.finding_id];
             context.console.abbreviate(IdSpace::Findings, ids);
-            let pending = describe_pending(context, definition, &activity);
-
-            let mut advice = advise_on_finding(finding, *recheck, need.status);
-            advice.remarks.extend(recheck.warnings(true, &pending));
-            if let Some(message) = activity.most_imminent().first() {
-                let (command, purpose) = needs::command_to_inspect(message);
-                advice.steps.insert(0, NextStep::new(&command, purpose));
-            }
-            advice
+            advise_fix_by_hand(finding, *recheck, need.status)
         }
         Some((finding, recheck)) => {
             let is_waiting = need.message.is_some() || need.operation_id.is_some();
@@ -84,12 +67,41 @@ pub(super) async fn find(
             };
             advise_repair(definition, saga, need, finding.repair.parse().ok())
         }
+        None => SagaAdvice::default(),
     };
 
+    // It is no good news that a saga is no longer overdue if it still needs something.
+    let has_need = advice.need.is_some();
+    let is_news = |finding: &InvariantFinding| !(has_need && finding.is_past_deadline());
+    for (finding, _) in gone.iter().filter(|(finding, _)| is_news(finding)) {
+        let remark = format!("It no longer violates {}.", finding.invariant);
+        advice.remarks.push(remark);
+        advice.steps.extend(closing_step(finding));
+    }
+    for (finding, recheck) in &applying {
+        if *recheck == Recheck::Violated && !(is_stuck && finding.is_symptom_of_stuck_saga()) {
+            advice.violations.push(finding.clone());
+        }
+    }
+
+    // An unfinished saga is expected to have messages, but one that has ended isn't.
+    let fixes = findings
+        .iter()
+        .map(|(it, recheck)| FixByHand::of(it, *recheck));
+    let fix = fixes.max().unwrap_or_default();
+    if has_ended || fix != FixByHand::Unneeded {
+        let pending = fix.describe_pending(context, definition, &activity);
+        advice.remarks.extend(fix.warn(&pending));
+        if let Some(message) = activity.most_imminent().first().filter(|_| !is_stuck) {
+            let (command, purpose) = needs::command_to_inspect(message);
+            advice.steps.insert(0, NextStep::new(&command, purpose));
+        }
+    }
+
     // A query may stop returning a saga although its money hasn't moved, which the probes can show.
-    advice.steps.extend(probe);
-    let violated = open.into_iter().filter(|(_, it)| *it == Recheck::Violated);
-    advice.violations = violated.map(|(finding, _)| finding).collect();
+    if !has_ended || first.is_some() || !gone.is_empty() {
+        advice.steps.extend(probe);
+    }
     Ok(advice)
 }
 
@@ -121,33 +133,23 @@ fn advise_repair(
     }
 }
 
-/// Advises on a finding that no command repairs, or that no longer applies.
-fn advise_on_finding(
+fn advise_fix_by_hand(
     finding: &InvariantFinding,
     recheck: Recheck,
     status: SagaStatus,
 ) -> SagaAdvice {
-    let steps = Vec::from_iter(closing_step(finding).filter(|_| recheck != Recheck::Violated));
-    if recheck == Recheck::Gone {
-        let remark = format!(
-            "It no longer violates {}, but that finding stays open until the next check.",
-            finding.invariant
-        );
-        return SagaAdvice {
-            remarks: vec![remark],
-            steps,
-            ..SagaAdvice::default()
-        };
-    }
-
     let resolve = command!("finding resolve {} --evidence '..'", finding.finding_id);
-    SagaAdvice {
+    let mut advice = SagaAdvice {
         need: Some(SagaNeed::for_violation(status, finding, recheck)),
-        steps,
         last_resort: Some(NextStep::new(
             &resolve,
             "resolve it after fixing it by hand",
         )),
         ..SagaAdvice::default()
+    };
+    if recheck == Recheck::Unknown {
+        advice.remarks.push(MAY_BE_CORRECTED.to_owned());
+        advice.steps.extend(closing_step(finding));
     }
+    advice
 }

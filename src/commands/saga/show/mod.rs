@@ -49,7 +49,7 @@ impl SagaShowArgs {
         let mut notes = Vec::new();
         let mut rechecker = Rechecker::default();
         for saga in matches.sagas {
-            let loaded = load_saga(context, &mut rechecker, saga, &mut notes).await?;
+            let loaded = load_saga(context, Some(&mut rechecker), saga, &mut notes).await?;
             rows.push(loaded.row);
             if !loaded.is_complete {
                 status = ExitStatus::Partial;
@@ -110,15 +110,13 @@ fn abbreviate_problem_ids(context: &mut Context<'_>, rows: &[SagaRow<SagaDetails
     }
 }
 
-/// Loads what the screen of one saga shows.
+/// Loads what the screen of one saga shows, except for the advice on its findings, whose queries
+/// would be too costly for someone who scrolls through a list.
 pub async fn fetch_details(
     context: &mut Context<'_>,
     saga: SagaWithDefinition,
 ) -> Result<SagaRow<SagaDetails>> {
-    let mut rechecker = Rechecker::default();
-    let row = load_saga(context, &mut rechecker, saga, &mut Vec::new())
-        .await?
-        .row;
+    let row = load_saga(context, None, saga, &mut Vec::new()).await?.row;
     abbreviate_problem_ids(context, std::slice::from_ref(&row));
     Ok(row)
 }
@@ -132,7 +130,7 @@ struct LoadedSaga {
 /// Loads a saga's steps, items and timeline. Adds to `notes` whatever had to be left out.
 async fn load_saga(
     context: &mut Context<'_>,
-    rechecker: &mut Rechecker,
+    rechecker: Option<&mut Rechecker>,
     SagaWithDefinition {
         definition,
         mut saga,
@@ -163,7 +161,15 @@ async fn load_saga(
     let status = definition.status(&saga);
     let judgement = definition.judge(&saga, context.now()).unwrap_or_default();
     let is_stuck = !judgement.reasons.is_empty();
-    let advice = advice::find(context, rechecker, &definition, &saga, is_stuck, findings).await?;
+    let mut rechecked = Vec::new();
+    if let Some(rechecker) = rechecker {
+        for mut finding in findings {
+            let subject = Some((&definition, &saga));
+            let recheck = rechecker.recheck(context, &mut finding, subject).await;
+            rechecked.push((finding, recheck));
+        }
+    }
+    let advice = advice::find(context, &definition, &saga, is_stuck, &rechecked).await?;
 
     let mut items = None;
     let mut next = None;

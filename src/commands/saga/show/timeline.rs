@@ -221,7 +221,12 @@ fn suggest_remedy(
     circumstances: &ServiceCircumstances,
 ) -> Option<NextStep> {
     match entry.content.as_ref()?.as_read()? {
-        EntryContent::DeadLetter(dead_letter) if !is_unrecovered(dead_letter) => None,
+        // A requeued message may have run, although the service has yet to record that.
+        EntryContent::DeadLetter(dead_letter)
+            if !is_unrecovered(dead_letter) || dead_letter.state == DeadLetterState::Requeued =>
+        {
+            None
+        }
         EntryContent::DeadLetter(dead_letter) => {
             let show = command!("dlq show {}", dead_letter.dead_letter_id);
             Some(NextStep::new(&show, "see what to do about the dead letter"))
