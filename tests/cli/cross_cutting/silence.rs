@@ -172,6 +172,9 @@ async fn a_commit_that_waits_for_a_standby_is_reported_and_never_cancelled() {
     unanswered.assert_stderr_contains("operation show");
     assert!(db.scalar::<bool>(is_waiting).await);
     set_standbys("").await;
+    // The server releases the commit a little later, and it must not pass for the next one.
+    db.wait_until("SELECT bool_or(recovery_status = 2) FROM wh_dead_letters")
+        .await;
 
     set_standbys("gone").await;
     let stopped = hold(1).args(["--statement-timeout", "1m"]).spawn();
