@@ -64,11 +64,15 @@ impl FixByHand {
     ) -> Vec<String> {
         activity::abbreviate(context, activity.most_imminent());
         let mut sentences = activity.warn_before_repair(definition, context.now());
-        if let Some(doubt) = activity.doubt.as_ref().filter(|_| self != Self::Unneeded) {
-            sentences.push(format!(
-                "Can't tell whether a message may still run, because {doubt}."
-            ));
+        if let Some(doubt) = &activity.doubt {
+            sentences.extend(self.describe_doubt(doubt));
         }
         sentences
+    }
+
+    /// Says why a saga's messages are unknown, if one of them could repeat a fix.
+    pub fn describe_doubt(self, doubt: &str) -> Option<String> {
+        (self != Self::Unneeded)
+            .then(|| format!("Can't tell whether a message may still run, because {doubt}."))
     }
 }

@@ -137,6 +137,24 @@ async fn a_saga_that_cannot_be_read_is_not_called_missing() {
 }
 
 #[suite::test]
+async fn a_finding_says_if_the_messages_of_its_saga_are_unknown() {
+    const DOUBT: &str = "Can't tell whether a message may still run";
+    let db = database().await;
+    let saga = paid_twice(&db).await;
+    let show = || run(&db, &["finding", "show", &saga]);
+    let readable = show();
+    assert!(!readable.stdout.contains(DOUBT), "{readable:#?}");
+
+    db.execute("DROP TABLE orders_svc.checkouts").await;
+    show().assert_stdout_contains(DOUBT);
+
+    book(&db, &saga, -10).await;
+    let corrected = show();
+    corrected.assert_stdout_contains("no longer violates");
+    corrected.assert_stdout_contains(DOUBT);
+}
+
+#[suite::test]
 async fn a_waiting_message_is_named_before_and_after_a_fix_by_hand() {
     let db = database().await;
     let saga = paid_twice(&db).await;

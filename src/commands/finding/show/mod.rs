@@ -145,13 +145,17 @@ async fn bring_up_to_date(context: &mut Context<'_>, rows: &mut [FindingWithHist
             row.remedy = None;
         }
 
+        let fix = FixByHand::of(&row.finding, row.recheck);
         let Some((definition, saga)) = saga else {
+            if row.finding.saga.is_some() && row.finding.saga_id.is_some() {
+                let doubt = fix.describe_doubt("the saga could not be read");
+                row.pending.extend(doubt);
+            }
             continue;
         };
         row.saga_state.clone_from(&saga.state);
         match needs::find_one(context, definition, saga).await {
             Ok((need, activity)) => {
-                let fix = FixByHand::of(&row.finding, row.recheck);
                 row.pending = fix.describe_pending(context, definition, &activity);
                 row.defer_to(need);
             }
