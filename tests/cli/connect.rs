@@ -328,7 +328,7 @@ async fn a_password_command_may_prompt_only_on_a_terminal() {
         .args(["dlq", "list"]);
     let mut terminal = program.spawn_on_terminal();
     terminal.expect("Token:");
-    terminal.send_line(&npgsql_connection(&db).1);
+    terminal.send(&format!("{}\r", npgsql_connection(&db).1));
     terminal.finish().expect_status(0);
 
     let stderr = program

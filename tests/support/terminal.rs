@@ -257,7 +257,10 @@ impl Terminal {
         }
     }
 
+    /// Answers one of whizbang's prompts. Use `send` to type ahead, or to talk to another program.
+    #[track_caller]
     pub fn send_line(&mut self, line: &str) {
+        self.wait_for_raw_mode();
         self.send(&format!("{line}\r"));
     }
 
@@ -319,7 +322,7 @@ fn talks_with_a_program_that_asks() {
 
     let mut terminal = Terminal::spawn(command, String::new(), (24, 80));
     terminal.expect("name? ");
-    terminal.send_line("ada");
+    terminal.send("ada\r");
     terminal.expect("<ada>");
 
     let output = terminal.finish();

@@ -67,7 +67,7 @@ async fn the_rest_of_a_paste_does_not_reach_the_shell() {
     terminal.expect("Continue?");
     terminal.send("n\nverified by Ada\n");
     terminal.expect("the shell is next");
-    terminal.send_line("ls");
+    terminal.send("ls\r");
 
     terminal.finish().assert_stdout_contains("it read <ls>");
 }

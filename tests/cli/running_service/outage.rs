@@ -244,7 +244,6 @@ async fn the_screens_describe_only_what_needs_a_decision_and_what_will_change(db
     screens.add(&command(&db, "dlq groups").run_on_terminal());
     let mut replay = follow_first_suggestion(&db);
     replay.expect("[n]one?");
-    replay.wait_for_raw_mode();
     replay.send_line("o");
     screens.add(&replay.finish());
     outage.drain().await;
