@@ -19,6 +19,7 @@ impl Release {
     pub const EIGHTH: Self = Self("8c4fc21");
     pub const NINTH: Self = Self("43388ce");
     pub const TENTH: Self = Self("dc6db82");
+    pub const ELEVENTH: Self = Self("50dea2d");
     pub const ALL: [Self; 10] = [
         Self::FIRST,
         Self::SECOND,

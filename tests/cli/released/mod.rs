@@ -2,6 +2,7 @@
 //!
 //! The files in `tests/fixtures/released` are as each release left them, and never change.
 
+mod exports;
 mod fields;
 mod open_repairs;
 mod record;

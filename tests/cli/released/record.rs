@@ -57,9 +57,14 @@ macro_rules! on_every_release {
                 super::$name(super::Fixture::open(&super::recorded::NINTH).await).await;
             }
 
-            #[suite::test(quick)]
+            #[suite::test]
             async fn release_dc6db82() {
                 super::$name(super::Fixture::open(&super::recorded::TENTH).await).await;
+            }
+
+            #[suite::test(quick)]
+            async fn release_50dea2d() {
+                super::$name(super::Fixture::open(&super::recorded::ELEVENTH).await).await;
             }
         })+
     };
@@ -419,6 +424,7 @@ async fn a_finished_request_keeps_its_reply_and_its_requester() {
         &recorded::EIGHTH,
         &recorded::NINTH,
         &recorded::TENTH,
+        &recorded::ELEVENTH,
     ] {
         let fixture = Fixture::open(recorded).await;
         let requests_sql = "SELECT jsonb_agg(r) FROM whizbang_operator.requests AS r";

@@ -2,6 +2,7 @@
 //! it.
 
 mod eighth;
+mod eleventh;
 mod fifth;
 mod first;
 mod fourth;
@@ -13,6 +14,7 @@ mod tenth;
 mod third;
 
 pub use eighth::EIGHTH;
+pub use eleventh::ELEVENTH;
 pub use fifth::FIFTH;
 pub use first::FIRST;
 pub use fourth::FOURTH;
