@@ -339,6 +339,30 @@ mod tests {
     use super::*;
 
     #[test]
+    fn exit_codes_have_their_documented_numbers() {
+        for (status, code) in [
+            (ExitStatus::Ok, 0),
+            (ExitStatus::Failed, 1),
+            (ExitStatus::Usage, 2),
+            (ExitStatus::Partial, 3),
+            (ExitStatus::Empty, 4),
+            (ExitStatus::Declined, 5),
+            (ExitStatus::Conflict, 6),
+            (ExitStatus::Schema, 7),
+            (ExitStatus::Unavailable, 8),
+            (ExitStatus::Forbidden, 9),
+            (ExitStatus::Timeout, 10),
+            (ExitStatus::Audit, 11),
+            (ExitStatus::Bug, 70),
+            (ExitStatus::Output, 74),
+            (ExitStatus::Config, 78),
+            (ExitStatus::Interrupted, 130),
+        ] {
+            assert_eq!(status as u8, code, "{status:?}");
+        }
+    }
+
+    #[test]
     fn context_keeps_the_causes_hints_and_exit_code() {
         let missing = || std::io::Error::other("no such file");
         let result: std::io::Result<()> = Err(missing());

@@ -33,7 +33,7 @@ fn fields_of(kind: &ReportOutline) -> BTreeSet<String> {
 }
 
 /// The current fields, with one version per kind.
-pub fn current_fields() -> Record {
+fn current_fields() -> Record {
     all_report_kinds()
         .into_iter()
         .map(|kind| {
@@ -46,7 +46,7 @@ pub fn current_fields() -> Record {
 }
 
 /// Lists the ways in which `now` is incompatible with `record`.
-pub fn find_incompatibilities(record: &Record, now: &Record) -> Vec<String> {
+fn find_incompatibilities(record: &Record, now: &Record) -> Vec<String> {
     let mut broken = Vec::new();
     for (kind, versions) in record {
         let Some((version, fields)) = now.get(kind).and_then(BTreeMap::last_key_value) else {

@@ -2,7 +2,7 @@
 //!
 //! `.ci/run regenerate docs` rewrites them.
 
-pub mod field_versions;
+mod field_versions;
 mod help_texts;
 mod man_pages;
 mod reference;
