@@ -2,8 +2,6 @@
 
 use std::path::{Path, PathBuf};
 
-use super::database::SCHEMA;
-
 /// A release, named after its commit because the first two both call themselves 0.1.0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Release(&'static str);
@@ -20,18 +18,6 @@ impl Release {
     pub const NINTH: Self = Self("43388ce");
     pub const TENTH: Self = Self("dc6db82");
     pub const ELEVENTH: Self = Self("50dea2d");
-    pub const ALL: [Self; 10] = [
-        Self::FIRST,
-        Self::SECOND,
-        Self::THIRD,
-        Self::FOURTH,
-        Self::FIFTH,
-        Self::SIXTH,
-        Self::SEVENTH,
-        Self::EIGHTH,
-        Self::NINTH,
-        Self::TENTH,
-    ];
 
     pub fn commit(self) -> &'static str {
         self.0
@@ -47,32 +33,5 @@ impl Release {
     pub fn read(self, file: &str) -> String {
         let path = self.path(file);
         std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
-    }
-
-    /// Reads the grants in `file`, and rewrites them for `role` and the schema of the test
-    /// databases.
-    ///
-    /// The grants were printed for the demo, so those on the demo's application tables are dropped,
-    /// along with the closing check that the role has them.
-    pub fn grants(self, file: &str, role: &str) -> String {
-        let is_on_application_table = |line: &&str| {
-            let table = line.split_once("ON TABLE orders.").map(|(_, table)| table);
-            table.is_some_and(|table| !table.starts_with("wh_") || table.starts_with("wh_per_"))
-        };
-        let printed = self.read(file);
-        let lines: Vec<&str> = printed
-            .lines()
-            .filter(|line| !is_on_application_table(line) && !line.starts_with("DO $check$"))
-            .collect();
-
-        let mut grants = lines.join("\n");
-        grants = grants.replace(" orders ", &format!(" {SCHEMA} "));
-        grants = grants.replace(" orders.", &format!(" {SCHEMA}."));
-
-        for name in ["oncall", "monitor", "approver"] {
-            grants = grants.replace(&format!("\"{name}\""), role);
-        }
-
-        grants
     }
 }

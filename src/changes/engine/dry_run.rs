@@ -158,11 +158,7 @@ impl ChangeRun<'_> {
     /// Asks the policy about a change that may not have had a trial.
     pub(super) async fn ask_policy(&self, context: &mut Context<'_>, count: u64) -> Result<bool> {
         let ask = async |tx: &mut ReadTx<'_>| approvals::is_required(tx, &self.spec, count).await;
-        match context.store.read(ask).await {
-            // The grants of the first release don't allow the question.
-            Err(error) if lacks_access(&error) => Ok(false),
-            answer => answer,
-        }
+        context.store.read(ask).await
     }
 
     fn print_how_to_apply(&self, context: &mut Context<'_>, awaits_approval: bool) {

@@ -3,7 +3,6 @@
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::real_schema;
-use crate::support::release::Release;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
@@ -63,15 +62,19 @@ async fn failed_and_overdue_runs_are_reported(db: TestDatabase) {
 }
 
 #[suite::test(era(EPlus))]
-async fn a_role_with_released_grants_is_only_warned(db: TestDatabase) {
+async fn a_role_that_cannot_read_the_runs_is_only_warned(db: TestDatabase) {
     if real_schema::skip_stand_alone_test() {
         return;
     }
     set_up(&db).await;
     add_run(&db, REPRICE, "3 hours", &[FAILED]).await;
     let (role, url) = db.create_role().await;
-    db.psql(&Release::SIXTH.grants("grants-reader.sql", &role))
+    let grants = Whizbang::new(&db).by_owner();
+    let grants = grants.args(["migrate", "grants", "--read-only", "--role", &role]);
+    db.psql(&grants.run().expect_status(0).stdout)
         .expect_status(0);
+    db.execute(&format!("REVOKE ALL ON wh_multi_stream_runs FROM {role}"))
+        .await;
     let run = |line: &str| {
         let reader = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", &url);
         reader.args(line.split(' ')).run()

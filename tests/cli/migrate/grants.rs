@@ -11,13 +11,12 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
-use crate::support::release::Release;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::template;
 
 /// Every read command that needs privileges. ID stands for a message whose stream has the same id.
-pub const READS: &[&[&str]] = &[
+const READS: &[&[&str]] = &[
     &["audit", "list"],
     &["audit", "verify"],
     &["audit", "export"],
@@ -48,14 +47,6 @@ pub const READS: &[&[&str]] = &[
 async fn create_granted_role(db: &TestDatabase, flags: &[&str]) -> (String, String) {
     let (role, url) = db.create_role().await;
     grant(db, &role, flags);
-    (role, url)
-}
-
-/// A role with the grants that version 0.1.0 printed for the era.
-async fn create_role_of_0_1_0(db: &TestDatabase) -> (String, String) {
-    let (role, url) = db.create_role().await;
-    let grants = Release::FIRST.read(&format!("grants-{}.sql", db.era().letter()));
-    psql(db, &grants.replace("\"oncall\"", &format!("\"{role}\""))).expect_status(0);
     (role, url)
 }
 
@@ -250,15 +241,9 @@ async fn an_operator_can_do_everything_to_work_rows(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(B, C, D))]
-async fn a_role_with_the_grants_of_0_1_0_acts_as_before(db: TestDatabase) {
-    let (_, url) = create_role_of_0_1_0(&db).await;
-    act_on_work_rows(&db, &url).await;
-}
-
 #[suite::test(era(D))]
-async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs(db: TestDatabase) {
-    let (role, url) = create_role_of_0_1_0(&db).await;
+async fn a_role_is_told_what_a_newer_service_needs(db: TestDatabase) {
+    let (role, url) = create_granted_role(&db, &[]).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let deploy = template::upgrade_sql(SchemaShape::D, SchemaShape::NEWEST);
     db.execute(&format!("SET search_path = {SCHEMA}; {deploy}"))

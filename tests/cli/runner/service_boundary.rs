@@ -268,16 +268,9 @@ async fn an_outsider_cannot_approve_without_row_security_either() {
 }
 
 #[suite::test]
-async fn released_grants_keep_working_after_the_owner_has_migrated() {
+async fn only_the_owner_applies_a_pending_security_migration() {
     let db = share_released_database(Release::FOURTH).await;
-    let (name, url) = db.create_role().await;
-    db.psql(
-        &Release::FOURTH
-            .grants("grants-operator.sql", &name)
-            .replace(SCHEMA, "orders"),
-    )
-    .expect_status(0);
-    let operator = Role { name, url };
+    let operator = create_role_for(&db, "orders", "", &[]).await;
     let items_sql = "SELECT count(*)::text FROM whizbang_operator.items
                      JOIN whizbang_operator.operations USING (operation_id) WHERE action <> 'migrate'";
     let items = query_as_role(&operator, items_sql).await;

@@ -1,7 +1,6 @@
 //! The three kinds of role on the newest schema, set up as the documentation says.
 
 mod configured;
-mod released;
 mod write_access;
 
 use serde_json::Value;
@@ -202,4 +201,26 @@ async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
             .json()["summary"]["done"],
         1
     );
+}
+
+#[suite::test]
+async fn a_reader_gets_the_previews_of_an_operator() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(DeadLetter::outbox_without_stream()).await;
+    db.insert(DeadLetter::outbox().given_up()).await;
+    db.insert(Row::outbox().failed("timeout")).await;
+    let operator = Role::new(&db, "", OPERATOR).await;
+    let reader = Role::new(&db, "", READER).await;
+
+    for change in [&["replay"][..], &["dlq", "hold"], &["park"], &["promote"]] {
+        let args = [change, &["--all", "--dry-run"]].concat();
+        let preview = reader.run(&args).expect_status(0);
+        let expected = operator.run(&args).json();
+
+        for count in ["matched", "judged", "ready"] {
+            let summary = &preview.json()["summary"];
+            assert_eq!(summary[count], expected["summary"][count], "{preview:?}");
+        }
+        assert!(!preview.stderr.contains("GRANT"), "{preview:?}");
+    }
 }
