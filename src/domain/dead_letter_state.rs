@@ -14,7 +14,7 @@ pub enum DeadLetterState {
     NeedsDecision,
     /// The service retries it at this time, or else at its next scan.
     WillBeRetried(Option<Instant>),
-    /// An operator has left it to the next version of the service. Released fields and `check`
+    /// An operator has left it to the next version of the service. Report fields and `check`
     /// count it among those that need a decision.
     HeldUntilDeploy,
     /// An operator has put it on hold, which also keeps it out of a replay by filter.

@@ -16,7 +16,7 @@ pub struct HistogramGroup {
     pub count: i64,
     /// How many of the dead letters wait for an operator's decision.
     pub needs_decision: Option<i64>,
-    /// How many are held until a deploy. The released count of decisions includes them.
+    /// How many are held until a deploy. The documented count of decisions includes them.
     pub held_until_deploy: i64,
     pub oldest: Option<Instant>,
     pub newest: Option<Instant>,

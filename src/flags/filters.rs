@@ -74,7 +74,7 @@ pub struct MessageFilterArgs {
     #[arg(long = "group", value_name = "GROUP")]
     groups: Vec<GroupSelector>,
 
-    // This is not an alias, because a runner of an earlier version knows only this spelling.
+    // JSON output calls the value `signature`, so scripts look for this name.
     /// Like --group, with all 16 digits, as in JSON output
     #[arg(long = "signature", value_name = "SIGNATURE")]
     signatures: Vec<ErrorGroupKey>,

@@ -34,7 +34,7 @@ pub struct CheckOptions {
     pub is_human_readable: bool,
     /// Whether this is a run of `check`, which alerts on more than `metrics` exports.
     pub is_check_command: bool,
-    /// Whether the output is a screen or a document, and not the released fields.
+    /// Whether the output is a screen or a document, and not fields for scripts.
     pub shows_prose: bool,
     /// Whether the results may be posted.
     pub is_posted: bool,

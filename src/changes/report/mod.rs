@@ -1,4 +1,4 @@
-//! Prints a change, before and after it is made. Only this module knows the released output
+//! Prints a change, before and after it is made. Only this module knows the documented output
 //! formats.
 
 mod causes;
@@ -64,7 +64,7 @@ fn should_list_items(preview: &Preview, wide: bool) -> bool {
 
 /// Whether to list the items of a result one by one.
 ///
-/// Machine-readable formats and `--columns` keep the reports of version 0.1.0, which differ between
+/// Machine-readable formats and `--columns` have the documented reports, which differ between
 /// a selection by ids and one by a filter.
 fn should_list_results(layout: &Layout, selected_by_ids: bool, item_count: usize) -> bool {
     if layout.is_default_for_people() {

@@ -93,7 +93,7 @@ impl CheckArgs {
             .map(|values| values.join(","))
             .join(" ");
 
-        // Defaults add nothing, so that a job keeps the state that an earlier version stored.
+        // Defaults add nothing, so that a new option doesn't change the key of a stored state.
         if let Some(within) = self.new_within {
             key += &format!(" within {}", within.as_secs());
         }

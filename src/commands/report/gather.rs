@@ -456,7 +456,7 @@ impl IncidentReader<'_> {
     /// Lists held dead letters, parked messages and acknowledged checks.
     async fn read_holds(&mut self, vitals: &Result<Vec<ServiceVitals>>) -> Vec<ReportedHold> {
         let service = self.service;
-        // The released fields count a hold until a deploy among the problems instead.
+        // The documented fields count a hold until a deploy among the problems instead.
         let mut statuses = vec![StatusFilter::OnHold];
         if self.shows_prose {
             statuses.push(StatusFilter::HeldUntilDeploy);

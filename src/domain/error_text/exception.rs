@@ -1,6 +1,6 @@
 //! The syntax of one exception in the output of .NET's `Exception.ToString()`.
 //!
-//! Released signatures depend on the functions here, so their results must not change.
+//! Users' rules name signatures, which depend on these functions, so their results must not change.
 
 use super::{localized, simple_name, standard_messages};
 

@@ -1,7 +1,7 @@
 //! Recognizes the parts of a stack trace that .NET translates.
 //!
 //! Each function is strict about layout, so that a line of an English message is not mistaken for a
-//! translated one. Released signatures depend on these functions, so their results must not change.
+//! translated one. Users' rules name signatures, so the results of these functions must not change.
 
 /// The exact indentation of frames and of the line that ends an inner exception.
 const INDENT: &str = "   ";

@@ -25,7 +25,7 @@ pub(super) fn unwrap_error(text: &str) -> &str {
 
 /// Extracts the row's last error if the worker quoted it. Otherwise returns the whole text.
 ///
-/// Released signatures depend on this function, so its results must not change.
+/// Users' rules name signatures, which depend on this function, so its results must not change.
 pub fn last_error(text: &str) -> &str {
     // Searching forwards is much faster, and most texts have no separator.
     let last = LAST_ERROR_SEPARATORS

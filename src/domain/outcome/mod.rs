@@ -3,15 +3,15 @@
 //! An outcome is two facts: where the message is now, and what its run since the change has proved.
 //! Every screen, wait and canary takes its answer from these.
 
+mod fields;
 mod history;
 mod label;
-mod released;
 
 use uuid::Uuid;
 
+pub use self::fields::MessageFate;
 pub use self::history::{ChangedMessage, LetterTraces, MessageHistory, RowTraces, ServiceRules};
 pub use self::label::OutcomeLabel;
-pub use self::released::MessageFate;
 use super::dead_letter_state::DeadLetterState;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;

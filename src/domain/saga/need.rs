@@ -31,7 +31,7 @@ pub enum NeedKind {
 }
 
 impl NeedKind {
-    /// The value of the released field, which makes fewer distinctions.
+    /// The value of the documented field, which makes fewer distinctions.
     pub fn name(self) -> &'static str {
         match self {
             Self::Fix => "fix",

@@ -1,6 +1,6 @@
 //! Replaces the variable parts of an error message with placeholders.
 //!
-//! Released signatures depend on this module, so its results must not change.
+//! Users' rules name signatures, which depend on this module, so its results must not change.
 
 use crate::domain::error_text::localized::is_east_asian;
 

@@ -63,7 +63,7 @@ impl RepairSession<'_> {
             return options.describe_change(&RepairFacts::new(self.task.saga, answers));
         }
 
-        // The plan of an earlier version lists at most the steps.
+        // A stored plan without facts lists at most the steps.
         let late = find_unplanned(steps_done(answers), options.undoes.as_ref()?)
             .or_else(|| find_unplanned(steps_duplicated(answers), &options.duplicates))?;
         Some(format!("the step {late} has taken effect"))

@@ -33,17 +33,17 @@ pub struct RepairOptions {
     by: Option<String>,
     policy: Option<String>,
     pub version: Option<String>,
-    /// The revision of the saga that the repair may start from. Earlier versions didn't always
-    /// record one.
+    /// The revision of the saga that the repair may start from. Some stored plans
+    /// have none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revision: Option<String>,
     #[serde(default)]
     pub again: bool,
-    /// The attempts that the planner of a repetition knew about, by their operations. Earlier
-    /// versions didn't record them.
+    /// The attempts that the planner of a repetition knew about, by their operations. Some
+    /// stored plans lack them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) follows: Option<Vec<Uuid>>,
-    /// The steps that a compensation may undo. Earlier versions didn't record them.
+    /// The steps that a compensation may undo. Some stored plans lack them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) undoes: Option<Vec<String>>,
     /// Those of these steps that were known to be done more than once.
@@ -52,7 +52,7 @@ pub struct RepairOptions {
     /// The sentences that describe the repair. They are empty if its preview was a refusal.
     #[serde(default)]
     pub preview: String,
-    /// What the repair was decided on. Earlier versions didn't record that.
+    /// What the repair was decided on. Some stored plans lack it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub facts: Option<RepairFacts>,
     /// The operation whose repair this one only confirms.

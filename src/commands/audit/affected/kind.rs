@@ -75,11 +75,11 @@ pub static KIND: ReportKind<InService<AffectedMessage>> = ReportKind {
         )
         .with_cell(|row| match &row.since {
             Some(since) if row.is_on_terminal => Cell::from(TimedStatus {
-                word: since.outcome.released_words(),
+                word: since.outcome.outcome_field(),
                 label: since.outcome.label().words(),
                 at: None,
             }),
-            _ => row.released_outcome().into(),
+            _ => row.outcome_field().into(),
         }),
         Column::new(
             "possibly_late",

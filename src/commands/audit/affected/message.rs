@@ -20,7 +20,7 @@ pub struct AffectedMessage {
     pub(super) since: Option<MessageOutcome>,
     /// Whether the row that the change named still exists.
     pub(super) is_stored: bool,
-    /// Whether a person reads its fields. A table in a pipe keeps their released words.
+    /// Whether a person reads its fields. A table in a pipe has their documented values.
     pub(super) is_on_terminal: bool,
 }
 
@@ -61,16 +61,16 @@ impl AffectedMessage {
         }
     }
 
-    pub(super) fn released_outcome(&self) -> &str {
+    pub(super) fn outcome_field(&self) -> &str {
         match &self.since {
-            Some(since) => since.outcome.released_words(),
+            Some(since) => since.outcome.outcome_field(),
             None => self.outcome(),
         }
     }
 
     /// Whether `--outcome` selects it with this value. The screen and the field may differ.
     pub(super) fn has_outcome(&self, value: &str) -> bool {
-        [self.outcome(), self.released_outcome()].contains(&value)
+        [self.outcome(), self.outcome_field()].contains(&value)
             || (value == OutcomeLabel::FailedAgain.words() && self.has_failed_again())
     }
 

@@ -104,7 +104,7 @@ impl<'a> From<&'a OperationProgress> for OperationFacts<'a> {
     fn from(operation: &'a OperationProgress) -> Self {
         Self {
             action: &operation.action,
-            // An earlier version left an approved repair planned while its command ran.
+            // A stored repair may still be marked as planned although its command has run.
             state: if operation.is_in_effect {
                 &OperationState::Running
             } else if operation.awaits && operation.is_open() {

@@ -202,8 +202,8 @@ fn group_items(operation: Uuid, items: &[MessageOutcome], per_message: bool) -> 
     for item in items {
         let signature = item.error.as_deref().and_then(signature);
         let key = (
-            item.outcome.released_fate(),
-            item.outcome.released_evidence(),
+            item.outcome.fate_field(),
+            item.outcome.evidence_field(),
             describe(item.outcome),
             signature,
             per_message.then_some(item.ordinal),
@@ -223,7 +223,7 @@ fn group_items(operation: Uuid, items: &[MessageOutcome], per_message: bool) -> 
     groups.sort_by_key(|group| {
         let outcome = group.first.outcome;
         (
-            outcome.released_fate(),
+            outcome.fate_field(),
             !outcome.has_failed_again(),
             Reverse(group.count),
             group.first.ordinal,
@@ -241,7 +241,7 @@ fn summary(operation: Uuid, items: &[MessageOutcome]) -> Summary {
     let mut summary = Summary::new();
     summary.insert("operation_id".to_owned(), json!(operation));
     for &fate in MessageFate::VARIANTS {
-        let fates = items.iter().map(|item| item.outcome.released_fate());
+        let fates = items.iter().map(|item| item.outcome.fate_field());
         let count = fates.filter(|&it| it == fate).count();
         summary.insert(fate.name().replace('-', "_"), json!(count));
     }
@@ -251,14 +251,14 @@ fn summary(operation: Uuid, items: &[MessageOutcome]) -> Summary {
 fn outcome_cell(group: &OutcomeGroup) -> Cell {
     let outcome = group.first.outcome;
     Cell::from(TimedStatus {
-        word: outcome.released_fate().name(),
+        word: outcome.fate_field().name(),
         label: describe(outcome),
         at: None,
     })
 }
 
 fn evidence_cell(group: &OutcomeGroup) -> Cell {
-    let evidence = group.first.outcome.released_evidence();
+    let evidence = group.first.outcome.evidence_field();
     evidence.map(<&str>::from).into()
 }
 

@@ -27,7 +27,7 @@ pub struct RepairFacts {
     pub amount: Option<String>,
     pub currency: Option<String>,
     pub steps: Vec<StepFacts>,
-    /// When the probes were asked. Earlier versions didn't record that.
+    /// When the probes were asked. Some stored plans lack this.
     #[serde(default)]
     pub probed_at: Option<Instant>,
     /// The digest of the saga's messages, if a job found it quiet.

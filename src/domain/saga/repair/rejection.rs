@@ -13,7 +13,7 @@ use crate::domain::saga::Saga;
 pub struct SagaPosition {
     pub state: Option<String>,
     pub version: Option<String>,
-    /// Earlier versions didn't record this with a rejection.
+    /// Some stored rejections lack this.
     #[serde(default)]
     pub amount: Option<String>,
 }
@@ -47,7 +47,7 @@ pub struct RepairRejection {
     /// The name of the [`SagaRepair`].
     pub repair: String,
     pub when_planned: SagaPosition,
-    /// `None` if the approver could not read the saga, or used an earlier version.
+    /// `None` if the approver could not read the saga, or if the stored rejection lacks it.
     pub when_rejected: Option<SagaPosition>,
     pub rejected_at: Instant,
     pub approver: Contributor,

@@ -26,7 +26,7 @@ WITH operation AS NOT MATERIALIZED (
       AND ($states IS NULL OR NOT $states <@ '{awaiting-approval,planned,running}' OR o.settled_at IS NULL)
       AND ($is_idle_run::boolean IS NULL OR $is_idle_run = is_idle_run(o))
 ), indexed AS NOT MATERIALIZED (
-    -- An index passes over the idle runs, of which earlier versions have stored very many.
+    -- An index passes over the idle runs, of which an audit log may have very many.
     SELECT * FROM passing AS o WHERE $is_idle_run IS NOT FALSE OR is_eventful(o)
 ), candidate AS (
     -- An operation without a stored plan ran when it started, so the index on that time finds the page.

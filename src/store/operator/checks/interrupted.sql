@@ -1,7 +1,7 @@
 -- Partly done operations that nobody is working on, latest first. No chunk or repair is running, no pause is on record,
--- and the last audit record is over a minute old. Earlier versions don't record a pause, so a paced operation that has
--- never recorded one gets an hour. A repair that only lacks its confirmation is not interrupted, and neither is a
--- runbook's step that has ended at its canary, because the next run takes its place.
+-- and the last audit record is over a minute old. Some stored operations have no record of their pauses, so a paced one
+-- that has never recorded one gets an hour. A repair that only lacks its confirmation is not interrupted, and neither
+-- is a runbook's step that has ended at its canary, because the next run takes its place.
 SELECT o.operation_id, o.action, greatest(o.pending, 1) AS pending, last.at AS last_at
 FROM whizbang_operator.operations AS o
 CROSS JOIN LATERAL (

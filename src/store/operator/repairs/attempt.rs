@@ -37,8 +37,8 @@ queries! {
         SET message_ids = ARRAY(SELECT DISTINCT unnest(r.message_ids || $message_ids::uuid[]))
         WHERE r.repair_key = $key"];
 
-    // Marks a repair's operation as running. Does nothing if it lacks its approval. An operation
-    // of an earlier version may have no plan, and then can't get one.
+    // Marks a repair's operation as running. Does nothing if it lacks its approval. A stored
+    // operation may have no plan, and then can't get one.
     BEGIN_OPERATION = ["
         UPDATE whizbang_operator.operations AS o SET state = 'running'
         WHERE o.operation_id = $operation AND coalesce(
@@ -46,8 +46,8 @@ queries! {
             o.plan_digest IS NOT NULL
                 OR NOT whizbang_operator.needs_approval(o.action, o.environment, 1))"];
 
-    // Consumes an operation's approval, or fails if it is no longer valid. Earlier versions did
-    // that at the start of a try.
+    // Consumes an operation's approval, or fails if it is no longer valid. A stored operation may
+    // have consumed it at the start of a try.
     USE_APPROVAL = ["
         SELECT whizbang_operator.use_approval(a.operation_id)
         FROM whizbang_operator.approvals AS a

@@ -59,7 +59,7 @@ pub struct PurgedLetter {
     /// The recorded changes to other tables.
     pub side_effects: Option<Value>,
     collective_event: Option<Uuid>,
-    /// The progress of that event before the purge, unless an older version made the record.
+    /// The progress of that event before the purge, which some stored records lack.
     progress: Option<Json<Vec<Value>>>,
 }
 

@@ -70,7 +70,7 @@ pub struct SignatureGroup {
 }
 
 impl SignatureGroup {
-    /// The released count of decisions, which includes the holds until a deploy.
+    /// The documented count of decisions, which includes the holds until a deploy.
     pub fn needs_operator(&self) -> i64 {
         self.needs_decision + self.held_until_deploy
     }

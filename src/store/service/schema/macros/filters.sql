@@ -1,7 +1,7 @@
 -- Macros for paging, and for the conditions of the filters in fragments/. Patterns are for LIKE.
 
--- Whether `--type` selects a dead letter. Only an exact name selects a projection, because wildcards didn't match
--- projections in earlier releases.
+-- Whether `--type` selects a dead letter. Only an exact name selects a projection, so that a wildcard for
+-- message types doesn't also take every event of a projection with a similar name.
 has_type($letter, $patterns) :=
     $letter.message_type COLLATE "default" LIKE ANY ($patterns)
     OR replace($letter.perspective_name, '_', '\_') = ANY ($patterns)

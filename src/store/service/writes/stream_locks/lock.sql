@@ -1,7 +1,7 @@
 -- Streams are hashed into 64 lanes. Each stream gets an exclusive lock, and its lane a shared one. If that would fill
 -- more than a third of the server's lock table, only the lanes are locked, exclusively.
 --
--- The locks are named after replays, because earlier versions take them for those.
+-- The locks are named after replays, and the name must stay: during an upgrade, two versions must exclude each other.
 WITH stream AS (
     SELECT DISTINCT hashtext(id::text) AS number FROM unnest($streams::uuid[]) AS stream (id)
 ), size AS (

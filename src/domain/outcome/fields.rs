@@ -1,4 +1,5 @@
-//! Derives the values that released fields have for an outcome. Nothing else may depend on them.
+//! Derives the documented values of the report fields for an outcome. They make fewer distinctions
+//! than an outcome does, so no rule may depend on them.
 
 use super::{Doubt, Evidence, Failure, Outcome, OutcomeLabel, Place, Run};
 use crate::domain::dead_letter_state::DeadLetterState;
@@ -27,7 +28,7 @@ impl MessageFate {
 }
 
 impl Outcome {
-    pub fn released_fate(self) -> MessageFate {
+    pub fn fate_field(self) -> MessageFate {
         match self.run {
             Run::Withdrawn(withdrawal) if withdrawal.was_promoted => MessageFate::DeadAgain,
             Run::Failed(Failure::DeadLettered) => MessageFate::DeadAgain,
@@ -45,7 +46,7 @@ impl Outcome {
     }
 
     /// The field `evidence` of the same report.
-    pub fn released_evidence(self) -> Option<Evidence> {
+    pub fn evidence_field(self) -> Option<Evidence> {
         match (self.place, self.run) {
             (_, Run::HandedOver(_, Evidence::NoNewerLetter)) => None,
             (_, Run::HandedOver(_, evidence)) => Some(evidence),
@@ -57,7 +58,7 @@ impl Outcome {
     }
 
     /// The field `outcome` of `audit show --each`, which makes fewer distinctions than its screen.
-    pub fn released_words(self) -> &'static str {
+    pub fn outcome_field(self) -> &'static str {
         use OutcomeLabel::{Applied, Gone, HandedToReceptors, MaybeDeleted, Sent};
 
         let place = match self.place {
@@ -68,7 +69,7 @@ impl Outcome {
             place => place,
         };
         match (Self { place, ..self }).label() {
-            Sent | HandedToReceptors | Applied if self.released_evidence().is_some() => "ran",
+            Sent | HandedToReceptors | Applied if self.evidence_field().is_some() => "ran",
             Sent | HandedToReceptors | Applied | Gone | MaybeDeleted => "unknown",
             label => label.words(),
         }
