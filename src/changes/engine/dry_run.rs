@@ -158,7 +158,12 @@ impl ChangeRun<'_> {
     /// Asks the policy about a change that may not have had a trial.
     pub(super) async fn ask_policy(&self, context: &mut Context<'_>, count: u64) -> Result<bool> {
         let ask = async |tx: &mut ReadTx<'_>| approvals::is_required(tx, &self.spec, count).await;
-        context.store.read(ask).await
+        match context.store.read(ask).await {
+            // A reader may not ask, and a database without the audit log has no policy. Both still
+            // get a preview, and the triggers enforce the policy whatever the answer is.
+            Err(error) if lacks_access(&error) => Ok(false),
+            answer => answer,
+        }
     }
 
     fn print_how_to_apply(&self, context: &mut Context<'_>, awaits_approval: bool) {
