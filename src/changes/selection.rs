@@ -276,8 +276,11 @@ impl<F: ItemFilter> SelectionArgs<F> {
             ));
         }
 
-        let named_ids = IdArgs { ids }.read(context.console)?;
-        Ok(SelectedItems::from_ids(named_ids))
+        let (ids, listed_bodies) = IdArgs { ids }.read_with_bodies(context.console)?;
+        Ok(SelectedItems {
+            listed_bodies,
+            ..SelectedItems::from_ids(ids)
+        })
     }
 }
 
@@ -351,12 +354,8 @@ impl SelectionArgs<WorkFilterArgs> {
         }
 
         let named_ids = IdArgs { ids }.read(context.console)?;
-        if let Some(argument) = named_ids.malformed.first() {
-            return Err(Error::usage(format!("'{argument}' is not a valid id")));
-        }
-
-        let audit_json = json!({"ids": named_ids.ids.len(), "with_followers": true});
-        let selection = MemberSelection::with_followers(named_ids.ids, table);
+        let audit_json = json!({"ids": named_ids.len(), "with_followers": true});
+        let selection = MemberSelection::with_followers(named_ids, table);
         let mut items = SelectedItems::new(verb.adjust_selection(selection), audit_json);
         postponed.apply_to(context, &mut items)?;
         changes::run(context, verb, &items, change_args, &bulk).await

@@ -429,7 +429,7 @@ impl StoredName for ItemResult {
 /// The result for one item, as it is recorded and shown.
 #[derive(Clone, Debug)]
 pub struct ItemOutcome {
-    /// The id as the operator gave it, escaped if it is malformed.
+    /// The id as the operator gave it. In a stored record, it may be any text.
     pub requested_id: String,
     /// The row, or `None` if the id matches no row or several.
     pub target: Option<ItemTarget>,

@@ -12,14 +12,11 @@ use crate::domain::redact::command_line::has_credentials;
 use crate::domain::signature::GroupSelector;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::blocking::interruptible;
-use crate::input::id_list::{IdList, MalformedEntry};
+use crate::input::id_list::{IdList, ListedBody, MalformedEntry, ONLY_IDS_HINT};
 use crate::input::records::read_error;
 use crate::invocation::suggest::{command, quote};
 use crate::output::terminal::Console;
 use crate::platform::terminal::END_OF_INPUT_KEYS;
-
-/// How many malformed lines are reported individually.
-const MAX_REPORTED_LINES: usize = 5;
 
 #[derive(Args, Clone, Debug)]
 pub struct IdArgs {
@@ -28,8 +25,8 @@ pub struct IdArgs {
     pub ids: Vec<String>,
 }
 
-/// Accepts any text for a later check, except a connection string with a password. A malformed id
-/// is printed and recorded, and doesn't stop a change.
+/// Accepts any text for a later check, except a connection string with a password. That check
+/// prints a malformed id.
 pub fn parse_id_argument(argument: &str) -> Result<String, &'static str> {
     // The last argument of `dlq note` is a sentence, which may quote one.
     let first_word = argument.split(' ').next().unwrap_or_default();
@@ -53,7 +50,7 @@ pub fn lookup_status(status: ExitStatus, any_known: bool, any_unknown: bool) -> 
     }
 }
 
-/// The ids that the user passed to a command.
+/// The ids that the user passed to a command that only looks them up.
 #[derive(Clone, Debug, Default)]
 pub struct NamedIds {
     /// The ids without duplicates, in the order in which they first appear.
@@ -63,9 +60,38 @@ pub struct NamedIds {
 }
 
 impl IdArgs {
-    /// Reads the ids, and reports duplicates and malformed lines. Fails if no valid id was given,
-    /// except that an empty file or pipe is fine.
-    pub fn read(&self, console: &mut Console) -> Result<NamedIds> {
+    /// Reads the distinct ids that a command acts on. Fails if there is anything else, because a
+    /// word such as "not" may change which ids are meant.
+    pub fn read(&self, console: &mut Console) -> Result<Vec<Uuid>> {
+        Ok(self.read_with_bodies(console)?.0)
+    }
+
+    /// Like [`Self::read`], but also returns the bodies if the list is an export.
+    pub fn read_with_bodies(&self, console: &mut Console) -> Result<(Vec<Uuid>, Vec<ListedBody>)> {
+        let mut list = self.read_list(console)?;
+        if let Some(first) = list.malformed.first() {
+            let hint = match first.line {
+                Some(_) => ONLY_IDS_HINT,
+                None => "pass only the ids that you mean",
+            };
+            return Err(malformed_error(first, hint.to_owned()));
+        }
+        let bodies = std::mem::take(&mut list.bodies);
+        Ok((distinct_ids(list, console), bodies))
+    }
+
+    /// Reads ids that are only shown, which does no harm if one wasn't meant.
+    pub fn read_for_lookup(&self, console: &mut Console) -> Result<NamedIds> {
+        let mut list = self.read_list(console)?;
+        let malformed = std::mem::take(&mut list.malformed);
+        Ok(NamedIds {
+            ids: distinct_ids(list, console),
+            malformed: malformed.into_iter().map(display_name).collect(),
+        })
+    }
+
+    /// Fails if no valid id was given, except that an empty file or pipe is fine.
+    fn read_list(&self, console: &mut Console) -> Result<IdList> {
         let mut list = IdList::default();
         let mut has_read_stream = false;
         for id in &self.ids {
@@ -85,40 +111,40 @@ impl IdArgs {
             console.note("The list has rows of a table, so only one id is read from each.");
         }
 
-        let malformed = std::mem::take(&mut list.malformed);
-        let (ids, duplicate_count) = list.into_distinct();
-        if ids.is_empty() {
-            return match malformed.first() {
-                Some(first) => Err(no_valid_id_error(first)),
-                // An empty result from the previous command in a pipe is not an error.
-                None if has_read_stream => {
-                    console.note("no ids were read; nothing to do");
-                    Ok(NamedIds::default())
-                }
-                None => Err(Error::usage("no ids were given")),
-            };
+        if list.is_empty() {
+            if let Some(first) = list.malformed.first() {
+                let search = command!("find {}", quote(&first.word));
+                return Err(malformed_error(
+                    first,
+                    format!("search for it with {search}"),
+                ));
+            }
+            // An empty result from the previous command in a pipe is not an error.
+            if !has_read_stream {
+                return Err(Error::usage("no ids were given"));
+            }
+            console.note("no ids were read; nothing to do");
         }
-
-        warn_about_malformed_lines(&malformed, console);
-        if duplicate_count > 0 {
-            console.note(&format!(
-                "{duplicate_count} specified more than once; duplicates are ignored"
-            ));
-        }
-
-        Ok(NamedIds {
-            ids,
-            malformed: malformed.into_iter().map(display_name).collect(),
-        })
+        Ok(list)
     }
 }
 
-/// The error for input without any valid id. It names the first malformed one.
-fn no_valid_id_error(first: &MalformedEntry) -> Error {
-    let word = &first.word;
-    let location = match first.line {
+fn distinct_ids(list: IdList, console: &mut Console) -> Vec<Uuid> {
+    let (ids, duplicate_count) = list.into_distinct();
+    if duplicate_count > 0 {
+        console.note(&format!(
+            "{duplicate_count} specified more than once; duplicates are ignored"
+        ));
+    }
+    ids
+}
+
+/// The error for an entry that is not an id. `hint` is for a word that doesn't resemble one.
+fn malformed_error(entry: &MalformedEntry, hint: String) -> Error {
+    let word = &entry.word;
+    let location = match entry.line {
         Some(line) if word.is_empty() => {
-            return Error::usage(format!("no id found on line {line} or any other line"));
+            return Error::usage(format!("line {line} has no id")).hint(ONLY_IDS_HINT);
         }
         Some(line) => format!(" on line {line}"),
         None => String::new(),
@@ -127,10 +153,7 @@ fn no_valid_id_error(first: &MalformedEntry) -> Error {
     if ShortId::parse(word).is_some() {
         return unresolved_short_id_error(word, &location);
     }
-    Error::usage(format!("'{word}'{location} is not a valid id")).hint(format!(
-        "search for it with {}",
-        command!("find {}", quote(word))
-    ))
+    Error::usage(format!("'{word}'{location} is not a valid id")).hint(hint)
 }
 
 /// The error for a short id that was not looked up. `location` says where it was read, with a
@@ -180,25 +203,6 @@ fn warn_about_comments(lines: &[u64], console: &mut Console) {
             "ignoring the commented-out ids on {} lines, starting with line {first}",
             lines.len()
         )),
-    }
-}
-
-fn warn_about_malformed_lines(malformed: &[MalformedEntry], console: &mut Console) {
-    let mut lines = malformed
-        .iter()
-        .filter_map(|input| Some((input.line?, &input.word)));
-
-    for (line, word) in lines.by_ref().take(MAX_REPORTED_LINES) {
-        if word.is_empty() {
-            console.warn(&format!("line {line} has no id"));
-        } else {
-            console.warn(&format!("line {line}: '{word}' is not a valid id"));
-        }
-    }
-
-    let omitted_count = lines.count();
-    if omitted_count > 0 {
-        console.warn(&format!("other invalid ids in the list: {omitted_count}"));
     }
 }
 

@@ -4,15 +4,18 @@ use std::io::Read;
 
 use uuid::Uuid;
 
+use super::body_digest::BodyDigest;
 use super::comments::{block_comment_error, find_block_opener, split_comment};
 use super::ids::{IdEntry, REPORT_ID_FIELDS, for_each_entry};
 use super::limits::MAX_MALFORMED_IDS;
 use super::records::error_at;
-use super::report_rows::{
-    IdColumn, ReportLine, has_ids_between_tabs, has_word, is_csv_row, mentions_id,
-};
+use super::report_rows::{IdColumn, ReportLine, has_word, mentions_id, needs_heading};
 use crate::base::ids::parse_uuid;
 use crate::error::{Error, Result};
+
+/// What to do about text in a list.
+pub const ONLY_IDS_HINT: &str =
+    "list only the ids that you mean, and put `# ` before any other text";
 
 /// Whether a word is a list number such as `1.` or `1)`.
 fn is_list_number(word: &str) -> bool {
@@ -27,10 +30,12 @@ pub fn comment_in_arguments_error() -> Error {
         .hint("pass a list that has comments as `@FILE`, or on standard input with `-`")
 }
 
-/// Ids given by an operator. There may be a million, so no per-id metadata is kept.
+/// Ids given by an operator. There may be a million, so little is kept for each.
 #[derive(Clone, Debug, Default)]
 pub struct IdList {
     ids: Vec<Uuid>,
+    /// The bodies, if the list is an export.
+    pub bodies: Vec<ListedBody>,
     /// The entries that are not ids, in input order.
     pub malformed: Vec<MalformedEntry>,
     /// The lines that have an id in a comment, or struck through.
@@ -39,8 +44,59 @@ pub struct IdList {
     pub title_lines: Vec<u64>,
     /// Whether it has rows of whizbang's own tables, whose other columns are ignored.
     pub has_report_rows: bool,
+    layout: ListLayout,
+}
+
+/// The body that an export has for a dead letter.
+#[derive(Clone, Copy, Debug)]
+pub struct ListedBody {
+    pub id: Uuid,
+    pub line: u64,
+    pub digest: BodyDigest,
+}
+
+/// What the lines of one source have shown about its form.
+#[derive(Clone, Debug, Default)]
+struct ListLayout {
+    /// The last title, which may be a header with unknown names.
+    title: String,
+    /// Whether it has the headings of one of whizbang's tables.
+    has_headings: bool,
     /// Set below the headings of a table that has values from payloads.
     id_column: Option<IdColumn>,
+    /// The first line that has other cells beside its id.
+    first_report_row: Option<u64>,
+    /// The number of lines that consist of ids. A wrapped line counts once.
+    plain_line_count: u64,
+    /// The first of those that has several ids.
+    first_wide_line: Option<u64>,
+    /// Whether the last of those continues on the next line.
+    is_wrapped: bool,
+}
+
+impl ListLayout {
+    fn add_plain_line(&mut self, line: u64, text: &str, id_count: usize) {
+        if !self.is_wrapped {
+            self.plain_line_count += 1;
+        }
+        if id_count > 1 {
+            self.first_wide_line.get_or_insert(line);
+        }
+        // People put a space after a comma, and programs that write tables don't.
+        self.is_wrapped = text.contains(", ") && text.trim_end().ends_with(',');
+    }
+
+    /// Several ids to a line are columns, unless that line is the whole list.
+    fn first_line_with_columns(&self) -> Option<u64> {
+        self.first_wide_line
+            .filter(|_| self.plain_line_count > 1 || self.has_headings)
+    }
+
+    /// Among plain ids, the text beside an id is a remark such as "not this one", and not a cell.
+    fn first_line_with_remark(&self) -> Option<u64> {
+        self.first_report_row
+            .filter(|_| self.plain_line_count > 0 && !self.has_headings)
+    }
 }
 
 /// Text found where an id was expected.
@@ -56,25 +112,23 @@ impl IdList {
     /// Adds the ids in `source`. `name` identifies the source in errors.
     pub fn read(&mut self, name: &str, source: impl Read) -> Result<()> {
         let mut block_comment = None;
-        let mut headless_table = None;
+        let mut headless_row = None;
         let earlier_count = self.ids.len();
-        self.id_column = None;
+        self.layout = ListLayout::default();
         for_each_entry(name, source, REPORT_ID_FIELDS, |line, entry| {
             if let IdEntry::Text(text) = entry {
                 if let Some(opener) = find_block_opener(text) {
                     block_comment.get_or_insert((line, opener));
                 }
-                if is_csv_row(text) {
-                    headless_table.get_or_insert((line, "CSV"));
-                } else if has_ids_between_tabs(text) {
-                    headless_table.get_or_insert((line, "a table"));
+                if needs_heading(text, &self.layout.title) {
+                    headless_row.get_or_insert(line);
                 }
             }
-            let has_rows_above = self.id_column.is_none() && self.ids.len() > earlier_count;
+            let has_rows_above = self.layout.id_column.is_none() && self.ids.len() > earlier_count;
             self.add_entry(line, entry);
             // `sort` moves the header below rows that may have been read by the wrong column.
-            if has_rows_above && self.id_column.is_some_and(|column| !column.is_first()) {
-                headless_table.get_or_insert((1, "a table"));
+            if has_rows_above && self.layout.id_column.is_some_and(|it| !it.is_first()) {
+                headless_row.get_or_insert(1);
             }
         })?;
 
@@ -82,12 +136,16 @@ impl IdList {
             return Err(block_comment_error(name, line, opener));
         }
         // Its rows may span lines, so no line can be trusted.
-        if let Some((line, format)) = headless_table {
-            let problem = format!(
-                "this seems to be {format} without a header, so its column of ids is unknown"
-            );
-            return Err(error_at(name, line, None, &problem)
-                .hint("keep the header, or list only the ids with `-o ids`"));
+        if let Some(line) = headless_row.or(self.layout.first_line_with_columns()) {
+            let problem = "this seems to be a table, but no heading names its column of ids";
+            return Err(error_at(name, line, None, problem).hint(
+                "give that column a heading such as `message_id` or `dead_letter_id`, or list one \
+                 id per line",
+            ));
+        }
+        if let Some(line) = self.layout.first_line_with_remark() {
+            let problem = "there is text beside the id, so it is unclear whether the id is meant";
+            return Err(error_at(name, line, None, problem).hint(ONLY_IDS_HINT));
         }
         if self.has_too_many_malformed() {
             return Err(Error::usage(format!(
@@ -117,16 +175,22 @@ impl IdList {
             IdEntry::Text(text) => match ReportLine::parse(text) {
                 Some(ReportLine::Headings(id_column)) => {
                     self.has_report_rows = true;
-                    self.id_column = id_column;
+                    self.layout.has_headings = true;
+                    self.layout.id_column = id_column;
                 }
-                _ if self.id_column.is_some() && mentions_id(text) => {
-                    match self.id_column.and_then(|column| column.find_in(text)) {
+                _ if self.layout.id_column.is_some() && mentions_id(text) => {
+                    match self
+                        .layout
+                        .id_column
+                        .and_then(|column| column.find_in(text))
+                    {
                         Some(id) => self.add_words(Some(line), id),
                         None => self.add_missing_id(line),
                     }
                 }
                 Some(ReportLine::Row(id)) => {
                     self.has_report_rows = true;
+                    self.layout.first_report_row.get_or_insert(line);
                     self.add_words(Some(line), id);
                 }
                 // Within a table, an id in running text is only a mention.
@@ -135,7 +199,19 @@ impl IdList {
                 }
                 None => self.add_text(line, text),
             },
-            IdEntry::Title => self.title_lines.push(line),
+            // These stand for an id that is missing or damaged.
+            IdEntry::Word(word) if word == "null" || word.contains(char::is_numeric) => {
+                self.add_text(line, word);
+            }
+            IdEntry::Title(title) | IdEntry::Word(title) => {
+                self.title_lines.push(line);
+                title.clone_into(&mut self.layout.title);
+            }
+            IdEntry::Body(body) => {
+                if let Some((&id, digest)) = self.ids.last().zip(BodyDigest::of_listed(body)) {
+                    self.bodies.push(ListedBody { id, line, digest });
+                }
+            }
             IdEntry::Comment(comment) => self.add_comment(line, comment),
             IdEntry::NoId => self.add_missing_id(line),
         }
@@ -143,8 +219,15 @@ impl IdList {
 
     fn add_text(&mut self, line: u64, text: &str) {
         let count_before = self.ids.len() + self.malformed.len();
+        let earlier_id_count = self.ids.len();
         let (content, comment) = split_comment(text);
         self.add_words(Some(line), content);
+
+        // A line with other words is reported for those.
+        let id_count = self.ids.len() - earlier_id_count;
+        if id_count > 0 && !has_word(content) {
+            self.layout.add_plain_line(line, content, id_count);
+        }
 
         if let Some(comment) = comment {
             self.add_comment(line, comment);
@@ -202,6 +285,10 @@ impl IdList {
                 }),
             }
         }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.ids.is_empty()
     }
 
     /// Returns each id once, in order of first occurrence, and the number of ids that were
@@ -345,6 +432,12 @@ mod tests {
             format!("Failed parcels, 2026-12-21\nid\n{A}\n{B}\n"),
             format!("sep=;\nid;n\n{A};1\n{B};2\n"),
             format!("Parcels to replay:\n\n{A}\n{B}\n"),
+            format!("Parcels\r\n=======\r\n{A}\r\n{B}\r\n"),
+            format!("Hi Ada, please replay:\n{A}, {B}\n"),
+            format!("Failed parcels, 2026-12-21\n{A} {B}\n"),
+            format!("Failed parcels,,\n,,\n{A},,\n{B},,\n"),
+            format!(" source_id \n-----------\n {A}\n {B}\n(2 rows)\n"),
+            format!("'{A}', '{B}',\n'{A}', '{B}'\n"),
         ] {
             assert_eq!(
                 read(text.as_bytes()).unwrap(),
@@ -358,6 +451,53 @@ mod tests {
             .flat_map(u16::to_le_bytes)
             .collect();
         assert_eq!(read(&utf16).unwrap(), (vec![a, b], vec![]));
+    }
+
+    #[test]
+    fn two_columns_of_ids_need_a_heading_that_decides() {
+        for (text, line) in [
+            (format!("Failed message,Caused by\n{A},{B}\n{B},{A}\n"), 2),
+            (format!("Failed message,Caused by\r\n{A},{B}\r\n"), 2),
+            (
+                format!("Report\n\n\"Failed\";\"Cause\";\n\"{A}\";\"{B}\";\n"),
+                4,
+            ),
+            (format!("Failed,Cause,Customer\n{A},{B},Ada\n"), 2),
+            (format!("Failed;Customer\n{A};Ada\n"), 2),
+            (format!("Caused by  Failed  Customer\n{B}  {A}  Ada\n"), 2),
+            (
+                format!("| Cause | Failed | Who |\n|---|---|---|\n| {B} | {A} | Ada |"),
+                3,
+            ),
+            (
+                format!(" failed | cause \n---+---\n {A} | {B}\n(1 row)\n"),
+                3,
+            ),
+            (format!("FAILED  CAUSE\n{A}  {B}\n"), 2),
+            (format!("{A}\n{A} {B}\n"), 2),
+            (format!("{A},{B},\n{B},{A},\n"), 1),
+            (format!("{A}\t{B}"), 1),
+        ] {
+            let message = read(text.as_bytes()).unwrap_err().to_string();
+            let expected = format!("ids.txt, line {line}: this seems to be a table");
+            assert!(message.starts_with(&expected), "{text}: {message}");
+        }
+
+        let twice = format!("message_id,message_id\n{A},{B}\n");
+        assert!(read(twice.as_bytes()).is_err());
+        let decided = format!("Caused by,Message ID\n{B},{A}\n");
+        let expected = (vec![A.parse().unwrap()], vec![]);
+        assert_eq!(read(decided.as_bytes()).unwrap(), expected);
+    }
+
+    #[test]
+    fn a_remark_among_plain_ids_is_not_taken_for_a_row() {
+        let text = format!("{A}\n{B}   not this one\n");
+        let message = read(text.as_bytes()).unwrap_err().to_string();
+        assert!(message.starts_with("ids.txt, line 2: "), "{message}");
+
+        let empty_cell = format!("ID  NOTES\n{A}\n{B}  seen\n");
+        assert_eq!(read(empty_cell.as_bytes()).unwrap().0.len(), 2);
     }
 
     #[test]

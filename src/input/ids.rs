@@ -8,6 +8,7 @@ use std::rc::Rc;
 
 use serde::Deserializer;
 use serde::de::{DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde_json::value::RawValue;
 
 use super::blocking::interruptible;
 use super::comments::{
@@ -32,16 +33,23 @@ pub const REPORT_ID_FIELDS: &[&str] = &[
     "operation_id",
 ];
 
+/// The field in which an export has the body.
+const BODY_FIELD: &str = "envelope";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IdEntry<'e> {
     /// A line as it was written, or the value of an id field.
     Text(&'e str),
+    /// The body that an export has for the id in the previous entry.
+    Body(&'e str),
     /// A row or JSON value that contains no id.
     NoId,
     /// A line or row that is commented out.
     Comment(&'e str),
     /// A title above the list, or the `sep=` line of a spreadsheet.
-    Title,
+    Title(&'e str),
+    /// A single word above UUIDs. It is a heading, unless ids can be any text.
+    Word(&'e str),
 }
 
 /// Calls `on_entry` with each entry and its line number. `name` identifies the source in errors,
@@ -74,7 +82,7 @@ fn read_any_format(
             .map_err(|reason| records.error(None, &reason))?;
 
         if is_json(line) {
-            possible_titles.emit(is_phrase, on_entry);
+            possible_titles.emit(title_or_word, on_entry);
             return read_json(records, id_fields, on_entry);
         }
         // An id field without a value would pass for a header.
@@ -88,11 +96,15 @@ fn read_any_format(
         }
         // This comes before comments, because a header may start with `#` too.
         if let Some((header, id_column)) = TableHeader::parse_with_any_of(line, id_fields) {
-            possible_titles.emit(|_| true, on_entry);
+            possible_titles.emit(|line| IdEntry::Title(line), on_entry);
+            if header.is_ambiguous(&header.names()[id_column]) {
+                let name = &header.names()[id_column];
+                return Err(records.error(Some(name), "the column appears twice in the header"));
+            }
             return read_table(records, &header, id_column, on_entry);
         }
 
-        if is_empty_row(line) {
+        if is_decoration(line) {
             continue;
         }
         if is_comment(line) {
@@ -106,14 +118,16 @@ fn read_any_format(
                 return read_field_records(records, id_fields, on_entry);
             }
 
-            // A single word, such as `null`, stands for an id that is missing.
-            let is_above_ids = mentions_id(line);
-            possible_titles.emit(|title| is_above_ids && is_phrase(title), on_entry);
+            if mentions_id(line) {
+                possible_titles.emit(title_or_word, on_entry);
+            } else {
+                possible_titles.emit(|line| IdEntry::Text(line), on_entry);
+            }
             return read_lines(records, on_entry);
         }
     }
 
-    possible_titles.emit(|_| false, on_entry);
+    possible_titles.emit(|line| IdEntry::Text(line), on_entry);
     Ok(())
 }
 
@@ -145,31 +159,27 @@ impl PossibleTitles {
     /// Those that are fields belong to the first record, and have no id.
     fn emit_above_fields(mut self, on_entry: &mut dyn FnMut(u64, IdEntry<'_>)) {
         self.0.retain(|(_, title)| Field::parse(title).is_none());
-        self.emit(|_| true, on_entry);
+        self.emit(|line| IdEntry::Title(line), on_entry);
     }
 
-    fn emit(self, is_title: impl Fn(&str) -> bool, on_entry: &mut dyn FnMut(u64, IdEntry<'_>)) {
+    fn emit(self, to_entry: fn(&str) -> IdEntry<'_>, on_entry: &mut dyn FnMut(u64, IdEntry<'_>)) {
         for (number, line) in &self.0 {
-            if is_title(line) {
-                on_entry(*number, IdEntry::Title);
-            } else {
-                on_entry(*number, IdEntry::Text(line));
-            }
+            on_entry(*number, to_entry(line));
         }
     }
 }
 
-/// Whether a line is a spreadsheet's row without any value, such as `,,`.
-fn is_empty_row(line: &str) -> bool {
-    const SEPARATORS: [char; 3] = [',', ';', '\t'];
-    line.contains(SEPARATORS)
-        && line
-            .split(SEPARATORS)
-            .all(|it| matches!(it.trim(), "" | "\"\""))
+/// Whether a line has only punctuation, like the rule below a title or a spreadsheet's `,,`.
+fn is_decoration(line: &str) -> bool {
+    !line.contains(char::is_alphanumeric) && find_block_opener(line).is_none()
 }
 
-fn is_phrase(line: &str) -> bool {
-    line.trim().contains([' ', ':', '='])
+fn title_or_word(line: &str) -> IdEntry<'_> {
+    if line.trim().contains([' ', ':', '=']) {
+        IdEntry::Title(line)
+    } else {
+        IdEntry::Word(line)
+    }
 }
 
 /// Whether this first line starts JSON rather than an id in braces.
@@ -190,6 +200,7 @@ fn read_table<R: BufRead>(
 ) -> Result<()> {
     let mut first_number_sign = None;
     let mut has_other_rows = false;
+    let body_column = header.index_of(BODY_FIELD);
 
     while records.next_record()? {
         let text = records
@@ -229,6 +240,9 @@ fn read_table<R: BufRead>(
                 .as_deref()
                 .map_or(IdEntry::NoId, IdEntry::Text);
             on_entry(records.line(), entry);
+            if let Some(body) = body_column.and_then(|column| row[column].as_deref()) {
+                on_entry(records.line(), IdEntry::Body(body));
+            }
         }
     }
 
@@ -256,12 +270,11 @@ fn read_lines<R: BufRead>(
         let text = records
             .text()
             .map_err(|reason| records.error(None, &reason))?;
-        let entry = if is_comment(text) {
-            IdEntry::Comment(text)
-        } else {
-            IdEntry::Text(text)
-        };
-        on_entry(records.line(), entry);
+        if is_comment(text) {
+            on_entry(records.line(), IdEntry::Comment(text));
+        } else if !is_row_count(text) {
+            on_entry(records.line(), IdEntry::Text(text));
+        }
 
         if !records.next_line()? {
             return Ok(());
@@ -424,6 +437,7 @@ impl<'de> Visitor<'de> for IdVisitor<'_> {
         let mut has_kind = false;
         // If a tool has sorted the keys, the rows of a report come before its kind.
         let mut early_rows = None;
+        let mut body: Option<Box<RawValue>> = None;
 
         while let Some(key) = object.next_key::<String>()? {
             // `-o json` has the rows of a report in `data`.
@@ -449,6 +463,8 @@ impl<'de> Visitor<'de> for IdVisitor<'_> {
                 if let serde_json::Value::String(id) = object.next_value()? {
                     best = Some((rank, id));
                 }
+            } else if key == BODY_FIELD {
+                body = Some(object.next_value()?);
             } else {
                 object.next_value::<IgnoredAny>()?;
             }
@@ -464,6 +480,9 @@ impl<'de> Visitor<'de> for IdVisitor<'_> {
             .as_ref()
             .map_or(IdEntry::NoId, |(_, id)| IdEntry::Text(id));
         (self.on_entry)(line, entry);
+        if let Some(body) = body {
+            (self.on_entry)(line, IdEntry::Body(body.get()));
+        }
         Ok(())
     }
 }

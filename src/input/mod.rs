@@ -6,6 +6,7 @@
 pub mod amounts;
 pub mod audit_text;
 pub mod blocking;
+pub mod body_digest;
 pub mod comments;
 mod field_records;
 pub mod id_list;

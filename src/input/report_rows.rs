@@ -66,21 +66,31 @@ impl IdColumn {
     }
 }
 
-/// Whether a line has several cells that are ids, as a row from a spreadsheet can.
-pub(super) fn has_ids_between_tabs(line: &str) -> bool {
+/// Whether a line is a row of a table in which only a heading could say where the id is. `title` is
+/// the one above the list, which may be a header with unknown names.
+pub(super) fn needs_heading(line: &str, title: &str) -> bool {
     let (content, _) = split_comment(line);
-    let cells = content
-        .split('\t')
-        .map(|cell| cell.trim_matches([' ', '"']));
-    cells.filter(|cell| parse_uuid(cell).is_ok()).count() > 1
+    let is_csv_row = content.split_whitespace().any(|word| {
+        let fields = || word.split([',', ';']);
+        fields().any(|field| parse_uuid(field).is_ok()) && fields().any(has_word)
+    });
+
+    let is_sentence = title.ends_with([':', '.', '!', '?']);
+    let has_id_columns = |separator| {
+        let cells = split_at(content, separator);
+        let ids = cells.iter().filter(|cell| parse_uuid(cell).is_ok());
+        let fits_title = !is_sentence && split_at(title, separator).len() >= cells.len();
+        ids.count() > 1 && (separator == "\t" || fits_title)
+    };
+    is_csv_row || ["\t", ",", ";", "|", "  "].into_iter().any(has_id_columns)
 }
 
-/// Whether a line has a field with an id directly beside one with text.
-pub(super) fn is_csv_row(line: &str) -> bool {
-    let (content, _) = split_comment(line);
-    content.split_whitespace().any(|word| {
-        word.split(',').any(|field| parse_uuid(field).is_ok()) && word.split(',').any(has_word)
-    })
+/// The cells of a line that aren't empty.
+fn split_at<'l>(line: &'l str, separator: &str) -> Vec<&'l str> {
+    let cells = line
+        .split(separator)
+        .map(|cell| cell.trim_matches([' ', '`', '"']));
+    Vec::from_iter(cells.filter(|cell| !cell.is_empty()))
 }
 
 /// Splits a line at its bars if it is Markdown, and otherwise wherever it has two spaces.
@@ -90,10 +100,7 @@ fn split_cells(line: &str) -> Vec<&str> {
     let content = content.trim_start_matches(['>', ' ']);
 
     let separator = if content.starts_with('|') { "|" } else { "  " };
-    let cells = content
-        .split(separator)
-        .map(|cell| cell.trim_matches([' ', '`']));
-    Vec::from_iter(cells.filter(|cell| !cell.is_empty()))
+    split_at(content, separator)
 }
 
 fn is_heading(cell: &str) -> bool {

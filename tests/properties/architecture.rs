@@ -15,7 +15,7 @@ const FOUNDATIONS: [&str; 4] = ["error", "base", "platform", "invocation"];
 #[rustfmt::skip]
 const MAY_USE: [(&str, &[&str]); 16] = [
     ("domain", &[]),
-    ("input", &[]),
+    ("input", &["domain"]),
     ("settings", &["domain", "input"]),
     ("output", &[]),
     ("store", &["domain", "settings"]),

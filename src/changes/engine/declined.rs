@@ -13,7 +13,6 @@ use crate::changes::verbs::dead_letters::hold::HoldVerb;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::runbook::worst_exit_status;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::ids::NamedIds;
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::output::terminal;
@@ -105,8 +104,7 @@ impl ChangeRun<'_> {
 
 async fn hold(context: &mut Context<'_>, ids: Vec<Uuid>, flags: &ChangeArgs) -> Result<Conclusion> {
     let verb = HoldVerb::indefinite(NoteAuthor::with_reason(context)?);
-    let malformed = Vec::new();
-    let items = SelectedItems::from_ids(NamedIds { ids, malformed });
+    let items = SelectedItems::from_ids(ids);
     let flags = ChangeArgs {
         yes: true,
         ..flags.clone()

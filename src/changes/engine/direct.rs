@@ -5,7 +5,6 @@ use super::agreement::Consent;
 use super::plan::PlanDraft;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
 use crate::changes::engine::locks::OnLocked;
-use crate::changes::engine::outcome::malformed;
 use crate::changes::engine::preview::PreviewDetail;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::error::Result;
@@ -161,15 +160,6 @@ impl ChangeRun<'_> {
             return Ok(TxDecision::RollBack(T::default()));
         }
 
-        // Malformed ids are recorded too, with the ordinals that follow those of the items.
-        outcomes.extend(
-            self.selected
-                .malformed
-                .iter()
-                .map(|argument| malformed(argument)),
-        );
-        let first_malformed = ordinals.len();
-        ordinals.extend((0..).take(outcomes.len()).skip(first_malformed));
         Ok(TxDecision::Done(ordinals, outcomes))
     }
 }

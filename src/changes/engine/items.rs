@@ -161,6 +161,9 @@ async fn apply_ready<V: Verb>(
     {
         return Ok(outcomes);
     }
+
+    // If the functions have changed another service's rows instead of these, every item would fail.
+    side_effects::refuse_other_service(tx, None).await?;
     apply_one_by_one(tx, verb, ready, waiting_objection).await
 }
 

@@ -31,6 +31,7 @@ mod foreseen_skips;
 pub mod guards;
 pub mod interference;
 pub mod items;
+mod listed_bodies;
 pub mod locks;
 pub mod one_step;
 mod other_mode;
@@ -144,9 +145,10 @@ pub async fn run(
     let mode = RunMode::choose(&context.route, flags, bulk);
     let mut change = ChangeRun::new(context, &mode, verb, chosen, flags, bulk)?;
     change.check_flags(context)?;
-    if change.named_ids.is_some_and(<[Uuid]>::is_empty) && chosen.malformed.is_empty() {
+    if change.named_ids.is_some_and(<[Uuid]>::is_empty) {
         return change.report_no_ids(context);
     }
+    listed_bodies::require_unchanged(context, verb.action(), &chosen.listed_bodies).await?;
 
     // Usage errors are normally reported before a missing approval. But counting and previewing the
     // matches of a filter is slow, so a run that cannot be approved fails first.
@@ -229,7 +231,7 @@ impl<'a> ChangeRun<'a> {
         let request = OperationSpec {
             selection: chosen.selection.clone(),
             parameters,
-            requested_ids: ids.chain(chosen.malformed.iter().cloned()).collect(),
+            requested_ids: ids.collect(),
             ..new_operation_spec(context, verb.action(), &reason)?
         };
 
@@ -419,7 +421,6 @@ impl<'a> ChangeRun<'a> {
     /// Selects the members of the transaction's operation, and returns their number. Refuses a
     /// number that the operator does not expect.
     async fn select(&self, tx: &mut AuditedTx<'_>, consent: &Consent) -> Result<u64> {
-        self.require_valid_ids()?;
         if self.applies_now && self.action().changes_the_service() {
             // Fail before a plan is stored that could not be applied.
             tx.require_usable_schema().await?;
@@ -440,14 +441,6 @@ impl<'a> ChangeRun<'a> {
             count -= drop_members(tx, &self.foreseen_skips.ids).await?;
         }
         Ok(count)
-    }
-
-    fn require_valid_ids(&self) -> Result<()> {
-        match self.selected.malformed.first() {
-            Some(argument) => Err(Error::usage(format!("'{argument}' is not a valid id"))
-                .hint("all ids must be valid to plan them as one operation")),
-            None => Ok(()),
-        }
     }
 
     /// Refuses `--with-followers` if its ids have selected nothing.

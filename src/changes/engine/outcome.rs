@@ -106,12 +106,6 @@ pub(super) fn refused_by_server<F>(item: &PlannedItem<F>, error: &Error) -> Item
     )
 }
 
-/// The outcome of an argument that is not an id.
-pub fn malformed(argument: &str) -> ItemOutcome {
-    ItemOutcome::new(argument, ItemResult::Failed, "It is not a valid id.")
-        .unchanged(ItemResult::Failed, ObjectionCode::MalformedId)
-}
-
 /// The exit code of a change: 0 if all items were done, 3 if some were, and 6 if none were.
 pub fn exit_status(tally: ItemTally) -> ExitStatus {
     if tally.done == tally.matched() {

@@ -53,7 +53,6 @@ impl<'a> ChangeRun<'a> {
         if let Some(ids) = self.named_ids {
             return Ok(ListedItems::Named(ids));
         }
-        self.require_valid_ids()?;
 
         let _progress = self.start_progress(context);
         let list = async |tx: &mut ReadTx<'_>| {
@@ -105,7 +104,7 @@ impl<'a> ChangeRun<'a> {
         };
         let progress = self.start_progress(context);
         let read = async |tx: &mut ReadTx<'_>| match items {
-            ListedItems::Named(ids) => Preview::for_ids(tx, verb, ids, &[], &options, None).await,
+            ListedItems::Named(ids) => Preview::for_ids(tx, verb, ids, &options, None).await,
             ListedItems::Selected(members) => {
                 Preview::for_members(tx, verb, members, 0, &options, &progress).await
             }
@@ -158,9 +157,8 @@ impl<'a> ChangeRun<'a> {
             let mut canary = Vec::new();
             let mut preview = match items {
                 ListedItems::Named(ids) => {
-                    let malformed = &self.selected.malformed;
                     let expected = self.flags.expect;
-                    Preview::for_ids(tx, self.verb, ids, malformed, &options, expected).await?
+                    Preview::for_ids(tx, self.verb, ids, &options, expected).await?
                 }
                 ListedItems::Selected(members) => {
                     if let Some(size) = self.pace.canary {

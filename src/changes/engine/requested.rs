@@ -25,11 +25,7 @@ impl ChangeRun<'_> {
                 additions.ids = tails.heads.iter().map(Uuid::to_string).collect();
             }
             MemberSelection::Ids(ids) => {
-                additions.ids = ids
-                    .iter()
-                    .map(Uuid::to_string)
-                    .chain(self.selected.malformed.iter().cloned())
-                    .collect();
+                additions.ids = ids.iter().map(Uuid::to_string).collect();
             }
             MemberSelection::DoneBy { operation, .. } => additions.undoes = Some(*operation),
             _ => {}

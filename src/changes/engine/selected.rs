@@ -3,15 +3,15 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::flags::ids::NamedIds;
+use crate::input::id_list::ListedBody;
 use crate::store::operator::bulk::MemberSelection;
 
 /// The given ids, or the members that a filter or an earlier operation selects.
 #[derive(Clone, Debug)]
 pub struct SelectedItems {
     pub members: MemberSelection,
-    /// Arguments that are not ids, escaped for display.
-    pub malformed: Vec<String>,
+    /// The bodies that came with the ids, if those were read from an export.
+    pub listed_bodies: Vec<ListedBody>,
     /// How the members were selected, for the audit log.
     pub selection: Value,
 }
@@ -24,17 +24,14 @@ impl SelectedItems {
 
         Self {
             members,
-            malformed: Vec::new(),
+            listed_bodies: Vec::new(),
             selection,
         }
     }
 
-    pub fn from_ids(named: NamedIds) -> Self {
-        let count = named.ids.len() + named.malformed.len();
-        Self {
-            malformed: named.malformed,
-            ..Self::new(MemberSelection::Ids(named.ids), json!({"ids": count}))
-        }
+    pub fn from_ids(ids: Vec<Uuid>) -> Self {
+        let selection = json!({"ids": ids.len()});
+        Self::new(MemberSelection::Ids(ids), selection)
     }
 
     /// The given ids, unless there are more than `max`.

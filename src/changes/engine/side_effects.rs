@@ -1,13 +1,15 @@
 //! Detects when the service's triggers or functions write to tables whose rows are not saved, so
-//! that an undo never claims to restore them.
+//! that an undo never claims to restore them, and a change never reaches another service.
 
 use serde_json::{Value, json};
 
 use crate::domain::audit_record::SharedFields;
 use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::domain::objection::Warning;
-use crate::error::Result;
+use crate::error::{Error, Result};
+use crate::invocation::suggest::command;
 use crate::store::AuditedTx;
+use crate::store::service::health::doctor;
 use crate::store::service::writes::table_writes::TableWrites;
 
 /// Recorded instead of the tables if the server doesn't count writes.
@@ -22,8 +24,13 @@ pub(super) async fn observe(
     let before = TableWrites::read(tx).await?;
     let mut outcomes = write(tx).await?;
 
-    let (recorded, warning) = match TableWrites::read(tx).await?.tables_written_since(&before) {
-        Some(tables) if tables.is_empty() => return Ok(outcomes),
+    let written = TableWrites::read(tx).await?.tables_written_since(&before);
+    if written.as_ref().is_some_and(Vec::is_empty) {
+        return Ok(outcomes);
+    }
+    refuse_other_service(tx, written.as_deref()).await?;
+
+    let (recorded, warning) = match written {
         Some(tables) => {
             let warning = format!(
                 "the database also wrote to {}, which whizbang can't undo",
@@ -52,6 +59,33 @@ pub(super) async fn observe(
     }
 
     Ok(outcomes)
+}
+
+/// Fails, which rolls the transaction back, if the service's functions belong to another schema and
+/// have written to its tables. Without the `written` tables, we assume that they have.
+///
+/// A user's trigger may write to another service on purpose, so such a write alone is not enough.
+pub(super) async fn refuse_other_service(
+    tx: &mut AuditedTx<'_>,
+    written: Option<&[String]>,
+) -> Result<()> {
+    let Some(owner) = doctor::find_function_owner(tx).await? else {
+        return Ok(());
+    };
+    let prefix = format!("{owner}.wh_");
+    if written.is_some_and(|tables| !tables.iter().any(|table| table.starts_with(&prefix))) {
+        return Ok(());
+    }
+
+    let service = &tx.capabilities().service;
+    Err(Error::schema(format!(
+        "the change was rolled back, because the functions in '{service}' write to the tables of \
+         the schema {owner}"
+    ))
+    .hint(format!(
+        "this happens after a schema is renamed; see {}",
+        command!("doctor")
+    )))
 }
 
 /// The warning for undoing an item with these recorded side effects.

@@ -10,7 +10,6 @@ mod wait;
 use uuid::Uuid;
 
 pub use self::route::{choose_route, unrequestable_error};
-use crate::base::ids::parse_uuid;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::consent::ConfirmedPreview;
 use crate::domain::request::{MAX_REQUEST_WORDS, RunnerReply, RunnerSubmission};
@@ -209,13 +208,7 @@ fn complete_operands(
         };
 
         for id in &additions.ids {
-            // A malformed id must stay one word, and must not look like the heading of a table.
-            let argument = if parse_uuid(id).is_ok() {
-                id
-            } else {
-                "malformed"
-            };
-            input.push_str(argument);
+            input.push_str(id);
             input.push('\n');
         }
     }

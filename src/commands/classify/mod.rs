@@ -248,7 +248,7 @@ impl ClassifyArgs {
         let ids = IdArgs {
             ids: self.ids.clone(),
         };
-        let input = ids.read(context.console)?;
+        let input = ids.read_for_lookup(context.console)?;
         let mut warnings: Vec<String> = input
             .malformed
             .iter()

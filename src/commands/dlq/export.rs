@@ -267,18 +267,17 @@ struct ExportRequest {
 }
 
 async fn resolve_ids(context: &mut Context<'_>, ids: &IdArgs) -> Result<ExportRequest> {
-    let input = ids.read(context.console)?;
+    let ids = ids.read(context.console)?;
     let matches_by_id = context
         .store
-        .read(async |tx| dead_letters::resolve_ids(tx, &input.ids).await)
+        .read(async |tx| dead_letters::resolve_ids(tx, &ids).await)
         .await?;
 
-    let missing = input
-        .ids
+    let unknown_ids = ids
         .iter()
         .filter(|id| !matches_by_id.contains_key(id))
-        .map(Uuid::to_string);
-    let unknown_ids = input.malformed.iter().cloned().chain(missing).collect();
+        .map(Uuid::to_string)
+        .collect();
 
     let mut dead_letter_ids = Vec::new();
     let mut viewed_ids = BTreeSet::new();

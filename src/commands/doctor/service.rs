@@ -115,6 +115,9 @@ impl ServiceChecker<'_> {
         })
         .await?;
         self.run("functions", async |tx| {
+            if let Some(owner) = doctor::find_function_owner(tx).await? {
+                return Ok(vec![foreign_functions_finding(&owner)]);
+            }
             Ok(function_findings(
                 &doctor::fetch_functions(tx).await?,
                 has_dead_letters,
@@ -331,6 +334,16 @@ fn unknown_schema_finding(
     };
 
     Ok(finding.with_remedy("a newer version of whizbang may support this schema"))
+}
+
+fn foreign_functions_finding(owner: &str) -> DoctorFinding {
+    let text = format!(
+        "the functions belong to the schema {owner} and work on its tables, as after a schema is \
+         renamed"
+    );
+    DoctorFinding::problem("functions", text).with_remedy(format!(
+        "only read this schema, or restore it into another database under the name {owner}"
+    ))
 }
 
 fn function_findings(functions: &[ServiceFunction], has_dead_letters: bool) -> Vec<DoctorFinding> {

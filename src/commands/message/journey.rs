@@ -149,7 +149,7 @@ impl MessageShowArgs {
                 .hint("to view the body, use --profile NAME instead of --fleet"));
         }
 
-        let input = self.ids.read(fleet.console)?;
+        let input = self.ids.read_for_lookup(fleet.console)?;
         match input.ids[..] {
             [id] if input.malformed.is_empty() => Ok(id),
             _ => {

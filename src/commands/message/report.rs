@@ -65,7 +65,7 @@ impl MessageReportArgs {
             );
         }
 
-        let input = self.ids.read(context.console)?;
+        let input = self.ids.read_for_lookup(context.console)?;
         let raw = false;
         let payload = PayloadFormatter::new(context, raw)?;
         let redactor = load_redactor(&context.settings)?;

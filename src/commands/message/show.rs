@@ -64,7 +64,7 @@ pub(super) struct TracedMessage {
 
 impl MessageShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let input = self.ids.read(context.console)?;
+        let input = self.ids.read_for_lookup(context.console)?;
         let payload = self.payload.formatter(context)?;
 
         let mut warnings = describe_malformed(&input.malformed);

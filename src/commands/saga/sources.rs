@@ -273,9 +273,10 @@ impl SagaIds {
                 add(id);
             } else if let Some((name, text)) = open_id_source(id, context.console)? {
                 for_each_entry(name, text, &["saga_id", "id"], |line, entry| match entry {
-                    IdEntry::Text(text) => add(strip_json_quotes(text)),
+                    IdEntry::Text(text) | IdEntry::Word(text) => add(strip_json_quotes(text)),
+                    IdEntry::Body(_) => {}
                     IdEntry::NoId => lines_without_id.push(line),
-                    IdEntry::Comment(_) | IdEntry::Title => comment_lines.push(line),
+                    IdEntry::Comment(_) | IdEntry::Title(_) => comment_lines.push(line),
                 })?;
             }
         }

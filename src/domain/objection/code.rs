@@ -57,7 +57,10 @@ pub enum ObjectionCode {
     Deletion,
     #[strum(message = "They have failed repeatedly with the same error.")]
     DiedAgain,
-    #[strum(message = "The service has different dead letters with these ids.")]
+    #[strum(
+        message = "Their bodies or other fields in the file differ from the stored ones. \
+                   `dlq edit` sends a corrected body."
+    )]
     Differs,
     #[strum(message = "They were specified twice.")]
     Duplicate,
@@ -101,6 +104,7 @@ pub enum ObjectionCode {
     LossyRecovery,
     #[strum(message = "Their lines in the file are invalid.")]
     Malformed,
+    // Only stored audit records have this code.
     #[strum(message = "They are not valid ids.")]
     MalformedId,
     #[strum(message = "They changed in the meantime.")]

@@ -134,12 +134,9 @@ async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
     let waiting = insert_waiting_row(&db).await;
     let unknown = Uuid::from_u128(1).to_string();
     let run = |extra_args: &[&str]| -> Output {
-        change_command(
-            &db,
-            &["park", &parked, &unknown, "zzz", &waiting, "-o", "ids"],
-        )
-        .args(extra_args)
-        .run()
+        change_command(&db, &["park", &parked, &unknown, &waiting, "-o", "ids"])
+            .args(extra_args)
+            .run()
     };
 
     assert_eq!(

@@ -91,7 +91,7 @@ const ARGUMENTS: &[(&str, &str)] = &[
     ("config show", ""),
     ("config check", ""),
     ("demo status", ""),
-    ("park", "ROW nonsense CHANGE"),
+    ("park", "ROW 0198c9a4-0000-7000-8000-000000000009 CHANGE"),
     ("unpark", "PARKED CHANGE"),
     ("retry", "ROW CHANGE"),
     ("release-lease", "LEASED CHANGE"),

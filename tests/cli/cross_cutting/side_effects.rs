@@ -1,15 +1,18 @@
 //! What the service's triggers write during a change is either restored or reported.
 
+use std::process::Command;
+
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::cross_cutting::rerun::{expect_done, export_and_delete, import, operation_id, promote};
-use crate::support::change::run_change;
-use crate::support::command::Output;
+use crate::support::change::{change, run_change};
+use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
-use crate::support::database::TestDatabase;
+use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::support::services::{BILLING, add_billing_service};
 
 /// Undoes the last change.
 fn undo(db: &TestDatabase) -> Output {
@@ -172,4 +175,95 @@ async fn undoing_an_import_keeps_collective_progress(db: TestDatabase) {
     let imported = operation_id(import(&db, &exported, &[]));
     expect_done(&db, &["undo", &imported]);
     assert_eq!(fetch_progress(&db).await, before);
+}
+
+fn functions_finding(db: &TestDatabase, service: &str) -> Value {
+    let doctor = Whizbang::new(db).by_owner();
+    let report = doctor
+        .args(["doctor", "--schema", service, "-o", "json"])
+        .run()
+        .json();
+    let mut findings = report["data"].as_array().unwrap().iter();
+    findings
+        .find(|it| it["check"] == "functions")
+        .unwrap()
+        .clone()
+}
+
+#[suite::test(each_era(C, S, EPlus))]
+async fn a_change_in_a_renamed_schema_leaves_the_live_one_alone(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let letter = db.insert(DeadLetter::outbox_without_stream()).await;
+    let mut dump = Command::new(db.cluster().psql().with_file_name("pg_dump"));
+    let dump = dump
+        .args(["--schema", SCHEMA, "--dbname", &db.url()])
+        .output()
+        .unwrap();
+    db.execute(&format!("ALTER SCHEMA {SCHEMA} RENAME TO kept"))
+        .await;
+    db.psql(&String::from_utf8(dump.stdout).unwrap())
+        .expect_status(0);
+    let hold = |service: &str| {
+        change(&db, &format!("dlq hold {letter} --schema {service}"))
+            .by_owner()
+            .run()
+    };
+
+    screens.add(&hold("kept").expect_status(7));
+
+    // Now the hold's own check finds the status that it expects, although the function has set it
+    // in the live schema.
+    db.execute("UPDATE kept.wh_dead_letters SET recovery_status = 2, next_recovery_at = NULL")
+        .await;
+    let before = db.checksum_wh_tables().await;
+    hold("kept").expect_status(7);
+    db.execute(&format!(
+        "ALTER DATABASE {} SET track_counts = off",
+        db.name()
+    ))
+    .await;
+    hold("kept").expect_status(7);
+    assert_eq!(db.checksum_wh_tables().await, before);
+
+    let finding = functions_finding(&db, "kept");
+    assert_eq!(finding["status"], "problem");
+    screens.add_text("doctor", finding["finding"].to_string());
+    assert_eq!(functions_finding(&db, SCHEMA)["status"], "ok");
+    hold(SCHEMA).expect_status(0);
+}
+
+#[suite::test(any_era)]
+async fn functions_may_name_their_schema_in_their_text(db: TestDatabase) {
+    db.execute(
+        r#"CREATE FUNCTION _notify_debounced(uuid, uuid) RETURNS void LANGUAGE plpgsql
+           AS 'BEGIN DELETE FROM "Old-Orders".wh_outbox WHERE false; END'"#,
+    )
+    .await;
+
+    let finding = functions_finding(&db, SCHEMA)["finding"].clone();
+    assert!(
+        finding.as_str().unwrap().contains(r#"schema "Old-Orders""#),
+        "{finding}"
+    );
+}
+
+#[suite::test(each_era(B, C, EPlus))]
+async fn a_trigger_of_the_user_may_write_to_another_service(db: TestDatabase) {
+    add_billing_service(&db).await;
+    db.execute(&format!(
+        "CREATE FUNCTION forward() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS
+             'BEGIN DELETE FROM {BILLING}.wh_outbox; INSERT INTO {BILLING}.wh_outbox SELECT NEW.*;
+              RETURN NULL; END';
+         CREATE TRIGGER forward AFTER UPDATE ON wh_outbox FOR EACH ROW EXECUTE FUNCTION forward()"
+    ))
+    .await;
+    let row = db.insert(Row::outbox()).await.to_string();
+
+    let parked = expect_done(&db, &["park", &row, "--schema", SCHEMA]);
+
+    assert_eq!(
+        parked["after"]["side_effects"],
+        json!([format!("{BILLING}.wh_outbox")])
+    );
+    assert_eq!(functions_finding(&db, SCHEMA)["status"], "ok");
 }

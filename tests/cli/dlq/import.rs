@@ -5,6 +5,7 @@ use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use crate::support::change::change;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -630,5 +631,65 @@ async fn the_answers_name_the_format_and_only_what_is_due(db: TestDatabase) {
             item["dead_letter_id"] == due.to_string(),
             "{item}"
         );
+    }
+}
+
+async fn insert_order(db: &TestDatabase, currency: &str) {
+    let id = db.insert(DeadLetter::outbox_without_stream()).await;
+    db.execute(&format!(
+        r#"UPDATE wh_dead_letters
+           SET envelope = jsonb_set(envelope, '{{event_data,p}}',
+                 '{{"Currency": "{currency}", "Total": 175.70, "Password": "hunter2"}}')
+           WHERE dead_letter_id = '{id}'"#
+    ))
+    .await;
+}
+
+#[suite::test(any_era)]
+async fn a_corrected_export_is_neither_imported_nor_replayed(db: TestDatabase) {
+    let mut screens = Screens::new();
+    insert_order(&db, "USD").await;
+    insert_order(&db, "EURO").await;
+    let before = db.checksum_wh_tables().await;
+
+    for format in ["ndjson", "csv"] {
+        let corrected = export_as(&db, format).replace("EURO", "EUR");
+        let run = |line: &str| change(&db, line).stdin(corrected.clone()).run();
+
+        screens.add(&run("replay -").expect_status(6));
+        run("dlq retry-by-service -").expect_status(6);
+        let imported = run("dlq import -");
+        assert_ne!(imported.status, 0);
+        imported.assert_stdout_contains("dlq edit");
+    }
+    assert_eq!(db.checksum_wh_tables().await, before);
+
+    // A hold sends nothing, so the bodies don't matter.
+    let corrected = export(&db).replace("EURO", "EUR");
+    change(&db, "dlq hold -")
+        .stdin(corrected)
+        .run()
+        .expect_status(0);
+}
+
+#[suite::test(any_era)]
+async fn an_export_with_the_stored_bodies_is_a_list_of_ids(db: TestDatabase) {
+    insert_order(&db, "EUR").await;
+    let exported = export(&db);
+    let mut saved_again: Value = serde_json::from_str(&exported).unwrap();
+    saved_again.sort_all_objects();
+    let id = saved_again["dead_letter_id"].as_str().unwrap();
+    let show = Whizbang::new(&db).args(["dlq", "show", id, "--payload", "-o", "json"]);
+    let redacted = show.run().expect_status(0).stdout;
+    assert!(!redacted.contains("hunter2"));
+
+    for list in [
+        exported,
+        export_as(&db, "csv"),
+        format!("[{saved_again:#}]").replace("175.70", "175.7"),
+        redacted,
+    ] {
+        let preview = change(&db, "replay - --dry-run -o json").stdin(list).run();
+        assert_eq!(preview.expect_status(0).json()["summary"]["matched"], 1);
     }
 }

@@ -197,11 +197,10 @@ async fn a_person_is_warned_and_asked_before_a_stream_freezes(db: TestDatabase) 
     let head = db.insert(Row::outbox().stream(stream).at("-2m")).await;
     db.insert(Row::outbox().stream(stream).at("-1m")).await;
 
-    for (answer, status, schedule) in [("n", 5, None), ("y", 3, Some("infinity"))] {
-        let program = Whizbang::new(&db).args(["park", &text(head), "no-id", "--reason", "test"]);
+    for (answer, status, schedule) in [("n", 5, None), ("y", 0, Some("infinity"))] {
+        let program = Whizbang::new(&db).args(["park", &text(head), "--reason", "test"]);
         let mut terminal = program.spawn_on_terminal();
         terminal.expect("blocks its stream, so 1 message waits behind it");
-        terminal.expect("not a valid id");
         terminal.expect("Continue?");
         terminal.send_line(answer);
         terminal.finish().expect_status(status);

@@ -23,7 +23,7 @@ pub use self::description::{ChangeDescription, ItemProspect, error_headline};
 pub use self::groups::PlanGroup;
 pub use self::offer::RiskOffer;
 pub use self::skips::{SkipReason, SkipReasons};
-use super::outcome::{done, malformed, refused, without_consequences};
+use super::outcome::{done, refused, without_consequences};
 use super::trial::Trial;
 use crate::changes::ConfiguredGuards;
 use crate::changes::consent::requirements::RunRequirements;
@@ -178,7 +178,7 @@ impl Preview {
             will_prompt: true,
             detail: PreviewDetail::Nothing,
         };
-        Self::for_ids(tx, verb, ids, &[], &options, None).await
+        Self::for_ids(tx, verb, ids, &options, None).await
     }
 
     /// Previews the given ids in a read-only transaction.
@@ -186,11 +186,10 @@ impl Preview {
         tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
         ids: &[Uuid],
-        malformed_ids: &[String],
         options: &PreviewOptions<'_>,
         expected: Option<u64>,
     ) -> Result<Self> {
-        let member_count = (ids.len() + malformed_ids.len()) as u64;
+        let member_count = ids.len() as u64;
         let mut preview = Self::new(member_count, options);
 
         let terms = BatchTerms {
@@ -201,11 +200,6 @@ impl Preview {
         preview.add_batch(batch, options, usize::MAX);
 
         preview.checked_count = preview.member_count;
-        for argument in malformed_ids {
-            let outcome = malformed(argument);
-            preview.skips.add_outcome(&outcome);
-            preview.items.push(outcome);
-        }
 
         if let PreviewDetail::Description(judge) = &options.detail {
             preview.describe(tx, judge.as_deref()).await?;

@@ -141,7 +141,11 @@ impl ImportVerb {
         } else if candidate.there {
             objections.push(Objection::new(
                 ObjectionCode::Differs,
-                "the service already has a different dead letter with this id, which is kept",
+                format!(
+                    "Its body or another field in the file differs from the stored one, which is \
+                     kept. To send a corrected body, use {}.",
+                    command!("dlq edit {id}")
+                ),
             ));
         }
 

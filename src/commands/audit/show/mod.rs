@@ -88,7 +88,7 @@ impl AuditShowArgs {
     /// Shows the given operations, or those that touched the given messages, dead letters or
     /// streams.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let input = self.ids.read(context.console)?;
+        let input = self.ids.read_for_lookup(context.console)?;
         let mut unknown_ids = input.malformed.clone();
         let mut operations: Vec<RecordedOperation> = Vec::new();
         for &id in &input.ids {

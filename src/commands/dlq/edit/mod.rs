@@ -21,7 +21,6 @@ use crate::changes::{self, ConfiguredGuards, ItemBatch, SelectedItems, Verb};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::redact::Redactor;
 use crate::error::{Error, Result};
-use crate::flags::ids::NamedIds;
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::input::limits::{MAX_MESSAGE_BYTES, read_file, read_text};
 use crate::invocation::suggest::quote;
@@ -144,10 +143,7 @@ impl DlqEditArgs {
             changed_paths: revision.changed_paths,
             actor,
         };
-        let items = SelectedItems::from_ids(NamedIds {
-            ids: vec![self.id],
-            malformed: Vec::new(),
-        });
+        let items = SelectedItems::from_ids(vec![self.id]);
         let conclusion =
             changes::run(context, &verb, &items, &self.change, &BulkArgs::default()).await?;
         if verb.replay.may_leave_letters_behind() {

@@ -53,7 +53,7 @@ pub struct DlqShowArgs {
 impl DlqShowArgs {
     /// Shows all dead letters of each message, newest first.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let input = self.ids.read(context.console)?;
+        let input = self.ids.read_for_lookup(context.console)?;
         let payload = self.payload.formatter(context)?;
         let ids = &input.ids;
         let with_bodies = payload.is_some();

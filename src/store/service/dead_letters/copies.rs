@@ -1,6 +1,7 @@
 //! Exports and imports complete dead letters, whatever columns the table has. The database writes
 //! and parses the JSON, so values are preserved exactly.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use sqlx::FromRow;
@@ -29,6 +30,11 @@ queries! {
     PARSE = ["
         SELECT count(to_jsonb(r)) AS count
         FROM json_populate_record(NULL::wh_dead_letters, $values::text::json) AS r"],
+        needs: ["wh_dead_letters"];
+
+    BODIES = ["
+        SELECT dead_letter_id AS id, envelope::text AS line FROM wh_dead_letters
+        WHERE dead_letter_id = ANY ($ids) AND envelope IS NOT NULL"],
         needs: ["wh_dead_letters"];
 
     EXPORT = [FILTERED_DEAD_LETTERS, include_str!("copies/export.sql")], needs: ["wh_dead_letters"];
@@ -235,6 +241,23 @@ fn next_limit(row_count: i64, bytes: usize) -> i64 {
     let row_size = i64::try_from(bytes).unwrap_or(i64::MAX) / row_count.max(1);
     let fitting_rows = PAGE_BYTES / row_size.max(1);
     (fitting_rows + fitting_rows / 32 + 1).min(MAX_PAGE_ROWS)
+}
+
+/// Applies `convert` to the stored body of each of these dead letters that exists.
+pub async fn map_bodies<T>(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+    convert: impl Fn(&str) -> T,
+) -> Result<BTreeMap<Uuid, T>> {
+    tx.capabilities().require_dead_letters()?;
+
+    let mut converted = BTreeMap::new();
+    let query = statement(BODIES).param("ids", ids.to_vec());
+    tx.for_each_row("read the bodies", query, |row: JsonLineRow| {
+        converted.insert(row.id, convert(&row.line));
+    })
+    .await?;
+    Ok(converted)
 }
 
 /// A dead letter to import, compared with the table's contents.

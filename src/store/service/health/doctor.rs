@@ -15,6 +15,7 @@ use crate::store::service::partial_reads::{self, TablePart};
 queries! {
     SERVER = [include_str!("doctor/server.sql")];
     FUNCTIONS = [include_str!("doctor/functions.sql")];
+    FUNCTION_OWNER = [include_str!("doctor/function_owner.sql")];
     INDEXES = [include_str!("doctor/indexes.sql")];
     UNSTORED_EVENTS = [include_str!("doctor/unstored_events.sql")],
         needs: ["wh_dead_letters", "wh_message_associations"];
@@ -126,6 +127,21 @@ pub async fn fetch_functions(tx: &mut ReadTx<'_>) -> Result<Vec<ServiceFunction>
         .param("shares_public", dead_letters_are_shared);
     tx.fetch_all("read the service's functions", functions)
         .await
+}
+
+#[derive(FromRow)]
+struct SchemaRow {
+    name: String,
+}
+
+/// Finds the other schema that the service's functions work on, if they don't work on their own.
+/// Its name is quoted if SQL needs that.
+pub async fn find_function_owner(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
+    let query = statement(FUNCTION_OWNER)
+        .param("names", CALLED_FUNCTIONS.map(str::to_owned).to_vec())
+        .param("service", tx.capabilities().service.clone());
+    let mut rows: Vec<SchemaRow> = tx.fetch_all("read the service's functions", query).await?;
+    Ok(rows.pop().map(|row| row.name))
 }
 
 /// The problems with the service's indexes.

@@ -114,7 +114,7 @@ async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDat
     let output = park(
         &db,
         &[
-            &good, &unknown, "zzz", &good, "--reason", "r", "--yes", "-o", "json",
+            &good, &unknown, &good, "--reason", "r", "--yes", "-o", "json",
         ],
     )
     .expect_status(3);
@@ -123,7 +123,7 @@ async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDat
     let count = |key: &str| summary[key].as_u64().unwrap();
     assert_eq!(
         (count("matched"), count("done"), count("failed")),
-        (3, 1, 2)
+        (2, 1, 1)
     );
     assert_eq!(
         count("matched"),
@@ -137,10 +137,7 @@ async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDat
         .iter()
         .map(|row| row["code"].clone())
         .collect();
-    assert_eq!(
-        codes,
-        [json!(null), json!("not-found"), json!("malformed-id")]
-    );
+    assert_eq!(codes, [json!(null), json!("not-found")]);
 }
 
 #[suite::test(any_era)]

@@ -336,26 +336,19 @@ async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
 }
 
 #[suite::test(any_era(B, C, D, S, EPlus))]
-async fn unknown_and_malformed_ids_do_not_stop_the_rest(db: TestDatabase) {
+async fn unknown_ids_do_not_stop_the_rest(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
     let unknown = Uuid::now_v7();
 
-    let output = run_change(
-        &db,
-        3,
-        &["park", &text(unknown), "no-id", &text(id), &text(id)],
-    );
-    assert_eq!(
-        item_codes(&output),
-        [json!("not-found"), json!(null), json!("malformed-id")]
-    );
+    let output = run_change(&db, 3, &["park", &text(unknown), &text(id), &text(id)]);
+    assert_eq!(item_codes(&output), [json!("not-found"), json!(null)]);
     screens.add_stderr(&output);
 
     let summary = output.json()["summary"].clone();
     assert_eq!(
         (&summary["matched"], &summary["done"], &summary["failed"]),
-        (&json!(3), &json!(1), &json!(2))
+        (&json!(2), &json!(1), &json!(1))
     );
 }
 

@@ -89,10 +89,10 @@ async fn the_same_dead_letter_by_two_ids_is_done_once(db: TestDatabase) {
 }
 
 #[suite::test(any_era)]
-async fn unknown_and_malformed_ids_are_named_and_the_rest_is_done(db: TestDatabase) {
+async fn unknown_ids_are_named_and_the_rest_is_done(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let unknown = Uuid::now_v7();
-    let input = format!("{unknown}\nno-id\u{1b}[2J\n{id}\n");
+    let input = format!("{unknown}\n{id}\n");
 
     let output = dlq(&db, &["hold", "-", "-o", "json"])
         .stdin(input)
@@ -104,11 +104,8 @@ async fn unknown_and_malformed_ids_are_named_and_the_rest_is_done(db: TestDataba
         .iter()
         .map(|item| item["code"].clone())
         .collect();
-    assert_eq!(
-        codes,
-        [json!("not-found"), Value::Null, json!("malformed-id")]
-    );
-    assert_eq!(output.json()["summary"]["failed"], 2);
+    assert_eq!(codes, [json!("not-found"), Value::Null]);
+    assert_eq!(output.json()["summary"]["failed"], 1);
     assert_eq!(fetch_status_and_disposition(&db, id).await, (2, 2));
 
     run(&db, &["hold", &unknown.to_string()]).expect_status(6);
