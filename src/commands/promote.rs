@@ -29,18 +29,23 @@ use crate::store::service::dead_letters::damage;
 #[derive(Args, Clone, Debug)]
 // Elsewhere, `--failure-reason` is an older name of the filter `--failed-with`.
 #[command(mut_arg("failure_reasons", |arg| arg
-    .help("Failure reason to record [default: the message's own reason, or max-attempts-exceeded]")
+    .help("Failure reason to record [default: the message's own reason]")
     .help_heading(None)
     .hide(false)
     .action(ArgAction::Set)
     .value_delimiter(None)
 ))]
+#[command(mut_arg("min_attempts", |arg| arg.help(
+    "Minimum number of attempts (failures for projections); 0 also selects the messages that \
+     haven't been attempted yet"
+)))]
 pub struct PromoteArgs {
     /// Generation to record [default: that of the newest dead letter, or else the library's
     /// version, or else `unknown`]
     #[arg(long, value_name = "TEXT")]
     generation: Option<String>,
-    /// The service's maximum number of attempts
+    /// The service's maximum number of attempts; with --let-service-recover, a message that has
+    /// reached it is recorded as max-attempts-exceeded
     #[arg(
         long,
         value_name = "N",
@@ -87,12 +92,7 @@ impl PromoteArgs {
 
         let author = NoteAuthor::with_reason(context)?;
         let guards = self.guards.with_table(self.selection.table());
-        let verb = PromoteVerb::new(
-            author,
-            options,
-            guards.with_rerun(self.rerun),
-            &context.settings,
-        );
+        let verb = PromoteVerb::new(author, options, guards.with_rerun(self.rerun));
 
         if self.report && !context.console.layout().is_human_readable() {
             return Err(

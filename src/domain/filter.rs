@@ -192,6 +192,8 @@ pub struct WorkFilter {
     pub failed_only: bool,
     /// Only rows with the Failed bit, even if `retry` has cleared their schedule.
     pub has_failed: bool,
+    /// Whether it names a number of attempts that may be zero, or messages by their contents.
+    pub asks_for_unattempted: bool,
 }
 
 /// Inclusive bounds on the number of attempts.

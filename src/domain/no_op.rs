@@ -36,6 +36,8 @@ pub enum NoOp {
     Parked,
     NotParked,
     NotLeased,
+    /// Nothing is known to be wrong with it, because no instance has attempted it.
+    NotAttempted,
 }
 
 impl NoOp {
@@ -93,6 +95,7 @@ impl NoOp {
             Self::Parked => "already parked",
             Self::NotParked => "not parked",
             Self::NotLeased => "not leased",
+            Self::NotAttempted => "not attempted yet",
         }
     }
 }
@@ -149,6 +152,7 @@ impl NoOpCounts {
             [] => None,
             [(NoOp::GivenUp, _)] => Some(format!("{sentence} See --override-disposition.")),
             [(NoOp::OnHold, _)] => Some(format!("{sentence} See --status on-hold.")),
+            [(NoOp::NotAttempted, _)] => Some(format!("{sentence} See --min-attempts 0.")),
             _ => Some(sentence),
         }
     }

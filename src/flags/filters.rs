@@ -488,12 +488,16 @@ impl WorkFilterArgs {
     }
 
     pub fn into_filter(self, settings: &Settings) -> Result<WorkFilter> {
+        // `--tenant` becomes a condition too, but says nothing about what is wrong with a message.
+        let has_where = !self.messages.conditions.is_empty();
         let mut messages = self.messages.into_filter(settings)?;
         if self.min_attempts.is_some() {
             messages.attempts.min = self.min_attempts;
         }
 
+        let admits_zero = messages.attempts.min.unwrap_or(0) <= 0;
         Ok(WorkFilter {
+            asks_for_unattempted: has_where || messages.has_attempt_conditions() && admits_zero,
             messages,
             tables: self.tables,
             handlers: self.handlers,

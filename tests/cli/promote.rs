@@ -181,7 +181,9 @@ async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
     seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
-        let id = db.insert(table.row().failed(ERROR)).await;
+        // The service would retry this failure reason three times.
+        let row = table.row().failed(ERROR).attempts(10).failures(10);
+        let id = db.insert(row).await;
         let output = run_change(
             &db,
             0,
@@ -338,7 +340,7 @@ async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDataba
 }
 
 #[suite::test(each_era(B, C, D, S, EPlus))]
-async fn the_reason_is_that_of_the_row_unless_it_is_at_the_cap(db: TestDatabase) {
+async fn the_reason_is_that_of_the_row_unless_a_flag_sets_another(db: TestDatabase) {
     seed_generation(&db).await;
     let reason = async |row: Row, args: &[&str]| {
         let id = text(db.insert(row).await);
@@ -353,23 +355,19 @@ async fn the_reason_is_that_of_the_row_unless_it_is_at_the_cap(db: TestDatabase)
     };
 
     for table in WorkTable::ALL {
-        assert_eq!(
-            reason(table.row().failed(ERROR).attempts(9).failures(9), &[]).await,
-            2,
-            "{table:?}"
-        );
-        assert_eq!(
-            reason(table.row().failed(ERROR).attempts(10).failures(10), &[]).await,
-            5,
-            "{table:?}"
-        );
-
-        let lower = ["--max-attempts", "3"];
-        assert_eq!(
-            reason(table.row().failed(ERROR).attempts(3).failures(3), &lower).await,
-            5,
-            "{table:?}"
-        );
+        let failed = |count| table.row().failed(ERROR).attempts(count).failures(count);
+        let recover = ["--let-service-recover"];
+        let lower = ["--let-service-recover", "--max-attempts", "3"];
+        for (count, flags, expected) in [
+            (10, &[][..], 2),
+            (10, &["--give-up"], 2),
+            (9, &recover, 2),
+            (10, &recover, 5),
+            (3, &lower, 5),
+        ] {
+            let actual = reason(failed(count), flags).await;
+            assert_eq!(actual, expected, "{table:?} {count} {flags:?}");
+        }
 
         let given_reason = ["--failure-reason", "ValidationError"];
         assert_eq!(
@@ -386,11 +384,46 @@ async fn the_reason_is_that_of_the_row_unless_it_is_at_the_cap(db: TestDatabase)
         assert_eq!(
             reason(
                 Row::perspective_event().reason(2).attempts(30).failures(1),
-                &[]
+                &["--let-service-recover"]
             )
             .await,
             2
         );
+    }
+}
+
+#[suite::test(quick, any_era(B, C, D, S, EPlus))]
+async fn a_filter_takes_only_attempted_messages_unless_it_asks_for_more(db: TestDatabase) {
+    let mut screens = Screens::new();
+    seed_generation(&db).await;
+    let row = || Row::outbox().column("scope", json!({"t": "acme"}));
+    let healthy = db.insert(row()).await;
+    db.insert(row().attempts(1)).await;
+    db.insert(row().failed(ERROR).attempts(0)).await;
+    let waiting = async || -> Vec<Uuid> {
+        db.scalar("SELECT coalesce(array_agg(message_id), '{}') FROM wh_outbox")
+            .await
+    };
+
+    screens.add_stderr(&run_change(&db, 0, &["promote", "--all"]));
+    assert_eq!(waiting().await, [healthy]);
+
+    screens.add_stderr(&run_change(&db, 6, &["promote", "--all"]));
+    run_change(&db, 6, &["promote", "--all", "--dry-run"]);
+    run_change(&db, 6, &["promote", "--tenant", "acme"]);
+    run_change(&db, 0, &["promote", "--type", "Shop.Absent"]);
+    run_change(&db, 0, &["promote", "--min-attempts", "10"]);
+    assert_eq!(waiting().await, [healthy]);
+
+    for flags in [
+        &["--min-attempts", "0"][..],
+        &["--attempts", "0"],
+        &["--never-attempted"],
+        &["--where", "scope.t=acme"],
+    ] {
+        db.insert(row()).await;
+        run_change(&db, 0, &[&["promote", "--all"], flags].concat());
+        assert!(waiting().await.is_empty(), "{flags:?}");
     }
 }
 
@@ -425,7 +458,7 @@ async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
 #[suite::test(any_era(B, C, D, S, EPlus))]
 async fn a_placeholder_is_never_taken_for_the_services_generation(db: TestDatabase) {
     let promote = async |by_id: bool| {
-        let id = db.insert(Row::outbox()).await;
+        let id = db.insert(Row::outbox().attempts(1)).await;
         let selection = if by_id { text(id) } else { "--all".to_owned() };
         run_change(&db, 0, &["promote", &selection]);
         generation_of(&db, id).await

@@ -305,6 +305,11 @@ impl<'a> ChangeRun<'a> {
     fn check_match_count(&self, count: u64, count_is_optional: bool) -> Result<()> {
         self.match_count.set(Some(count));
         let no_ops = &self.survey.no_ops;
+        if count == 0 && no_ops.count(NoOp::NotAttempted) > 0 {
+            let message = "nothing is selected, because a filter takes only attempted messages";
+            return Err(Error::conflict(message).hint("add `--min-attempts 0` to take the others"));
+        }
+
         let postponed = no_ops.postponed_count();
         let on_hold = no_ops.count(NoOp::OnHold);
         let handed_over = no_ops.count(NoOp::HandedOver);

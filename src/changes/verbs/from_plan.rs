@@ -76,7 +76,6 @@ fn work_row_verb(
             author,
             parse_options(parameters)?,
             WorkRowGuardArgs::from_recorded(parameters)?,
-            &context.settings,
         )),
         ChangeAction::Park => {
             let until = parse_options::<ParkOptions>(parameters)?.into_future_time()?;

@@ -371,12 +371,7 @@ async fn hold_rows(
 ) -> Result<()> {
     if pending.can_be_promoted {
         let options = PromoteOptions::default();
-        let promote = PromoteVerb::new(
-            author,
-            options,
-            WorkRowGuardArgs::default(),
-            &context.settings,
-        );
+        let promote = PromoteVerb::new(author, options, WorkRowGuardArgs::default());
         held.add(context, &promote, &pending.row_ids, parent).await
     } else {
         // Accept that the service may delete a parked row, because the audit log keeps a copy.

@@ -109,7 +109,7 @@ async fn promoted_messages_with_random_ids_keep_their_order() {
     change(&db, "undo").expect_status(0);
     assert_eq!(fetch_queue().await, before);
 
-    change(&db, "promote --all --expect 150").expect_status(0);
+    change(&db, "promote --all --never-attempted --expect 150").expect_status(0);
 
     for later in [1, 2, 149] {
         assert_eq!(refusal_code(&db, before[later]).unwrap(), "out-of-order");

@@ -175,7 +175,7 @@ async fn promoted_events_with_random_ids_return_in_their_order_of_arrival(db: Te
     for event in &events {
         receive(&db, event, 10).await;
     }
-    run_change(&db, "promote --all --generation g1").expect_status(0);
+    run_change(&db, "promote --never-attempted --generation g1").expect_status(0);
 
     let last = format!("replay {}", events[2].id);
     assert_eq!(refusal(&db, &last), "out-of-order");
@@ -190,7 +190,7 @@ async fn the_last_event_of_a_replay_is_not_left_to_the_service(db: TestDatabase)
     for event in &events {
         receive(&db, event, 10).await;
     }
-    run_change(&db, "promote --all --generation g1").expect_status(0);
+    run_change(&db, "promote --never-attempted --generation g1").expect_status(0);
     db.insert(Row::live_instance()).await;
 
     run_change(&db, "replay --status on-hold --chunk 5").expect_status(0);

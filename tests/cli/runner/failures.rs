@@ -355,7 +355,7 @@ async fn assert_canary_fails_between_runners(team: &Team, first: Process, change
         "promote",
         "--table",
         "outbox",
-        "--all",
+        "--never-attempted",
         "--expect",
         "2",
         "--generation",

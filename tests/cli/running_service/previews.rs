@@ -43,7 +43,7 @@ async fn a_dry_run_has_the_digest_of_its_plan(db: TestDatabase) {
     for line in [
         "replay --all --canary 2".to_owned(),
         format!("replay {} --chunk 2", letters.join(" ")),
-        "promote --all".to_owned(),
+        "promote --never-attempted".to_owned(),
     ] {
         let dry_run = change(&db, &format!("{line} --dry-run"))
             .json_output()

@@ -2,7 +2,6 @@
 
 use std::cell::{Cell, OnceCell};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -21,7 +20,6 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::{PLACEHOLDER_GENERATION, RecoveryRules};
 use crate::domain::effect::Effect;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::judgement::Judge;
 use crate::domain::objection::{Objection, ObjectionCode, Warning, WarningKind};
 use crate::domain::postponement::{ChangeEffect, Postponement, PostponementKind};
 use crate::domain::recovery_policy::next_step;
@@ -31,11 +29,9 @@ use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::settings::Settings;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::operator::images;
 use crate::store::service::dead_letters::{self, LetterMatches};
-use crate::store::service::filters::row_verdicts::JudgedRow;
 use crate::store::service::writes::dispositions::{self, LetterState, OperatorDecision};
 use crate::store::service::writes::linked;
 use crate::store::service::writes::progress::{self, CollectiveProgress};
@@ -86,8 +82,6 @@ pub struct PromoteRule {
     options: PromoteOptions,
     /// Taken from the options, or looked up on first use.
     generation: OnceCell<String>,
-    /// `None` if the rules that classify errors can't be read.
-    judge: Option<Arc<Judge>>,
     /// Whether rows were moved on a service whose own retry damages them.
     may_have_moved_damaged: Cell<bool>,
 }
@@ -97,7 +91,6 @@ impl PromoteVerb {
         author: NoteAuthor,
         options: PromoteOptions,
         guards: work_rows::WorkRowGuardArgs,
-        settings: &Settings,
     ) -> Self {
         let generation = options
             .generation
@@ -108,7 +101,6 @@ impl PromoteVerb {
             author,
             options,
             generation,
-            judge: settings.judge.if_known().cloned(),
             may_have_moved_damaged: Cell::new(false),
         };
         Self { rule, guards }
@@ -121,12 +113,16 @@ impl PromoteVerb {
 }
 
 impl PromoteRule {
-    /// Chooses the failure reason as the service would, because its recovery policy depends on the
-    /// reason.
+    /// The failure reason of a row's dead letter. It is the row's own, which decides its cause.
+    ///
+    /// A message that is left to the service gets the reason that the service would record, because
+    /// that selects the recovery policy.
     fn failure_reason(&self, row: &WorkRow) -> FailureReason {
         if let Some(reason) = self.options.failure_reason {
             reason
-        } else if row.tries() >= self.options.max_attempts {
+        } else if self.options.fate == PromotedFate::Service
+            && row.tries() >= self.options.max_attempts
+        {
             FailureReason::MAX_ATTEMPTS_EXCEEDED
         } else {
             row.failure_reason.unwrap_or(FailureReason::UNKNOWN)
@@ -217,30 +213,6 @@ impl PromoteRule {
             item.warnings
                 .extend(lost_delay_warning(row, self.options.fate, batch.now));
         }
-    }
-
-    /// Warns if the dead letter's failure reason hides the cause that the row's own reason showed.
-    fn changed_cause_warning(&self, row: &WorkRow, tx: &ReadTx<'_>) -> Option<Warning> {
-        let judge = self.judge.as_ref()?;
-        let reason = self.failure_reason(row);
-        let mut case = JudgedRow::from_work_row(row, tx).case;
-
-        let before = judge.judge(&case)?.cause;
-        case.reason = Some(reason);
-        let after = judge.judge(&case)?.cause;
-
-        (before != after && self.options.fate != PromotedFate::GiveUp).then(|| {
-            Warning::new(
-                format!(
-                    "Its dead letter has the failure reason {reason}, so `--cause {after}` \
-                     selects it instead of `--cause {before}`."
-                ),
-                format!(
-                    "Their dead letters have the failure reason {reason}, so `--cause {after}` \
-                     selects them instead of `--cause {before}`."
-                ),
-            )
-        })
     }
 
     /// Moves the rows of one table, and adds the results to `moved`.
@@ -453,7 +425,9 @@ impl WorkRowRule for PromoteRule {
     }
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
-        selected.sparing_postponed(ChangeEffect::Override)
+        selected
+            .only_attempted()
+            .sparing_postponed(ChangeEffect::Override)
     }
 
     fn check_options(&self, tx: &ReadTx<'_>) -> Result<()> {
@@ -493,7 +467,6 @@ impl WorkRowRule for PromoteRule {
                 continue;
             };
             let unreplayable = unreplayable_reason(row, &missing_events);
-            item.warnings.extend(self.changed_cause_warning(row, tx));
             if let Some(earlier) = earlier.remove(&row.message_id) {
                 item.warnings
                     .extend(earlier_dead_letter_warnings(row, &earlier));

@@ -118,6 +118,17 @@ impl MemberSelection {
         self
     }
 
+    /// Makes a filter leave out the work rows without an attempt, unless it asks for them.
+    #[must_use]
+    pub fn only_attempted(mut self) -> Self {
+        if let Self::WorkRows(rows) = &mut self
+            && !rows.filter.asks_for_unattempted
+        {
+            rows.no_ops.push(NoOp::NotAttempted);
+        }
+        self
+    }
+
     /// Whether `--status` asks for more than the dead letters that nobody has decided about.
     pub fn names_state(&self) -> bool {
         let Self::DeadLetters(matching) = self else {

@@ -4,6 +4,9 @@ CASE
     WHEN p.state_missing THEN NULL
     WHEN 'parked' = ANY ($no_op_states::text[]) AND is_parked(p) THEN 'parked'
     WHEN 'not-leased' = ANY ($no_op_states) AND p.instance_id IS NULL THEN 'not-leased'
+    -- A row keeps its error if an operator resets its attempts.
+    WHEN 'not-attempted' = ANY ($no_op_states) AND p.attempts = 0 AND p.tries = 0 AND p.error IS NULL AND NOT has_failed(p)
+        THEN 'not-attempted'
     WHEN 'not-parked' = ANY ($no_op_states) AND (p.scheduled_for IS NULL OR has_aside_mark(p) OR NOT is_parked(p) AND (
         SELECT true
         FROM recorded_items AS i

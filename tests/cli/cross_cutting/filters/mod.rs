@@ -213,9 +213,14 @@ async fn a_change_selects_what_a_list_shows_and_says_that_it_hides(db: TestDatab
         assert_eq!((rows.len() as u64, said), (listed, hidden), "{screen:#?}");
         assert!(!screen.stderr.contains("`--stream` takes"));
 
+        let promote = if filter.contains(&"--min-attempts") {
+            "promote"
+        } else {
+            "promote --min-attempts 0"
+        };
         for verb in [
             "park",
-            "promote",
+            promote,
             "retry --include-postponed",
             "release-lease",
         ] {
@@ -281,7 +286,7 @@ async fn a_promotion_by_filter_warns_about_what_a_list_would_not_show(db: TestDa
         output.stdout + &output.stderr
     };
 
-    let preview = run("promote --all --failure-reason throttled --dry-run");
+    let preview = run("promote --all --min-attempts 0 --failure-reason throttled --dry-run");
     assert!(
         preview.lines().next().unwrap().contains("overwrites"),
         "{preview}"

@@ -185,7 +185,7 @@ async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDa
 #[suite::test(any_era)]
 async fn a_table_alone_selects_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
-    db.insert(Row::outbox()).await;
+    db.insert(Row::outbox().attempts(1)).await;
     db.insert(DeadLetter::outbox()).await;
 
     let verbs: [&[&str]; 4] = [

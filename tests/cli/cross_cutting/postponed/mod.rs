@@ -440,7 +440,7 @@ async fn a_stored_plan_skips_what_was_postponed_with_sql_since(db: TestDatabase)
     for (verb, status) in [
         ("retry --all", 3),
         ("park --all --until +1h", 3),
-        ("promote --all --give-up --generation 1", 3),
+        ("promote --all --min-attempts 0 --give-up --generation 1", 3),
         ("park --all --until +30d", 0),
         ("retry --all --include-postponed", 0),
     ] {

@@ -59,7 +59,7 @@ const QUEUED: Pairs = Pairs {
     first: &["park", "park --until +30d", "retry --at +30d"],
     second: &[
         "retry",
-        "promote --generation 1",
+        "promote --min-attempts 0 --generation 1",
         "park --until +1h",
         "unpark",
     ],

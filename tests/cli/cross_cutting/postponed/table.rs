@@ -60,7 +60,10 @@ impl Case for Queued {
         use Queued::*;
         &[
             ("retry FILTER", QUEUED_FOR_OTHERS),
-            ("promote FILTER --generation 1", QUEUED_FOR_OTHERS),
+            (
+                "promote FILTER --min-attempts 0 --generation 1",
+                QUEUED_FOR_OTHERS,
+            ),
             ("park FILTER --until +1h", QUEUED_FOR_OTHERS),
             ("retry FILTER --at +1h", QUEUED_FOR_OTHERS),
             // A later time brings only an indefinite park forward.
@@ -82,7 +85,10 @@ impl Case for Queued {
                 &[Due, BackingOff, Scheduled, OthersRetryTime, PutOffWithSql],
             ),
             ("retry FILTER --include-postponed", &[]),
-            ("promote FILTER --generation 1 --include-postponed", &[]),
+            (
+                "promote FILTER --min-attempts 0 --generation 1 --include-postponed",
+                &[],
+            ),
             ("park FILTER --until +1h --include-postponed", &[]),
             ("retry IDS", &[]),
             ("promote IDS --generation 1", &[]),

@@ -144,7 +144,14 @@ async fn nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way(db: Tes
 
     let stream = stream.to_string();
     let ids: Vec<String> = outbox[2..].iter().map(Uuid::to_string).collect();
-    let by_filter = ["promote", "--stream", &stream, "--include-postponed"];
+    let by_filter = [
+        "promote",
+        "--stream",
+        &stream,
+        "--min-attempts",
+        "0",
+        "--include-postponed",
+    ];
     for words in [&by_filter[..], &["promote", "-"]] {
         let stdin = if words.len() == 2 {
             ids.join("\n")

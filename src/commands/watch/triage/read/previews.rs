@@ -62,12 +62,7 @@ pub async fn for_messages(
         guards(),
     );
     let author = NoteAuthor::with_reason(context)?;
-    let promote = PromoteVerb::new(
-        author,
-        PromoteOptions::default(),
-        guards(),
-        &context.settings,
-    );
+    let promote = PromoteVerb::new(author, PromoteOptions::default(), guards());
     let park = ParkVerb::new(
         FutureTime::none(),
         retention,
