@@ -25,6 +25,9 @@ pub struct ReplayRecord<'a> {
     pub message_id: Uuid,
     pub placed: &'static str,
     pub placed_at: Instant,
+    /// The application's time, until which the message waits again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kept_schedule: Option<Instant>,
     pub restored_from: &'a str,
     pub inferred: &'a [&'static str],
     /// The kind of an inbox message, if it was inferred from a real row or event.

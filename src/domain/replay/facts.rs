@@ -92,11 +92,8 @@ pub struct ReplayDetails {
     /// The work row as it was when whizbang promoted it. `None` if there is no such copy, or if the
     /// service had made up the row's columns.
     pub before_image: Option<BeforeImage>,
-    /// The row's schedule before it was dead-lettered, if that is known and was not a
-    /// back-off. Infinity if it was parked.
-    pub scheduled_for: Option<Instant>,
-    /// The message was waiting to be grouped when it was dead-lettered.
-    pub was_coalescing: bool,
+    /// The time for which the application had scheduled the message, if that is still ahead.
+    pub application_schedule: Option<Instant>,
     /// The service has closed the dead letter without requeuing its message.
     pub was_discarded: bool,
     /// The message's event in the event store.

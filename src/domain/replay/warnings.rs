@@ -5,7 +5,6 @@ use super::objections::{ReplayRules, describe_dead_letter};
 use super::order::CursorPosition;
 use super::placement::StreamPlacement;
 use super::restore::ColumnRestoration;
-use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::domain::objection::{Warning, WarningKind};
 use crate::domain::postponement::PostponementKind;
@@ -48,7 +47,6 @@ pub fn warnings(
     if facts.may_be_reordered {
         warnings.push(sorted_by_id_warning(facts, rules));
     }
-    warnings.extend(former_delay_warning(details, rules));
 
     match facts.table {
         Some(WorkTable::Outbox) => warnings.extend(unpublishable_id_warning(facts)),
@@ -159,21 +157,6 @@ fn sorted_by_id_warning(facts: &ReplayFacts, rules: ReplayRules) -> Warning {
         kind: WarningKind::SortedById,
         ..warning
     }
-}
-
-/// Describes what delayed the row before it was dead-lettered. A replay does not restore that.
-fn former_delay_warning(details: &ReplayDetails, rules: ReplayRules) -> Option<Warning> {
-    let delay = match details.scheduled_for {
-        _ if details.was_coalescing => "It was waiting to be grouped".to_owned(),
-        Some(Instant::Infinity) => "It was parked".to_owned(),
-        Some(time) if time > rules.now => format!("It was scheduled for {}", time.date_and_time()),
-        _ => return None,
-    };
-
-    Some(Warning::new(
-        format!("{delay}. After a replay it can run immediately."),
-        "They were parked or delayed. After a replay they can run immediately.",
-    ))
 }
 
 fn unpublishable_id_warning(facts: &ReplayFacts) -> Option<Warning> {

@@ -8,7 +8,7 @@ use super::{
     OUT_OF_ORDER, differing_columns, expect_done, expect_done_item, expect_refused,
     expect_refused_item, fetch_inbox_row, fetch_row, first_item, promote,
 };
-use crate::support::command::Whizbang;
+use crate::support::change::{change, make_change};
 use crate::support::data::{DeadLetter, MESSAGE_TYPE, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -157,7 +157,7 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
 }
 
 #[suite::test(each_era(B, C, D, S, EPlus))]
-async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
+async fn the_schedule_of_a_failed_row_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
     let original = Row::outbox().scheduled_in("1h").failed("boom");
     let original = if db.era() == Era::B {
         original
@@ -174,49 +174,63 @@ async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
     assert!(after["coalesce_group"].is_null(), "{after}");
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
-async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::E]);
-    let mut kept = Vec::new();
-    for table in WorkTable::replayed_by_whizbang(db.era()) {
-        let stream = Uuid::now_v7();
-        let event = Uuid::now_v7();
-        db.insert(Row::stored_event(stream, 1).id(event)).await;
+async fn fetch_schedule(db: &TestDatabase, id: Uuid) -> Value {
+    fetch_row(db, "wh_outbox", "message_id", id).await["scheduled_for"].clone()
+}
 
-        let row = || table.row().id(Uuid::now_v7()).stream(stream).event(event);
-        kept.push(row().parked());
-        if table != WorkTable::Perspective {
-            kept.push(row().scheduled_in("2h"));
-        }
-    }
-
-    if db.era() != Era::B {
-        kept.push(Row::outbox().column("coalesce_group", "burst"));
-    }
-
-    for row in kept {
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+async fn only_the_time_that_the_application_had_set_comes_back(db: TestDatabase) {
+    let scheduled = || Row::outbox().scheduled_in("7d");
+    for (row, earlier_changes, is_kept) in [
+        (scheduled(), &[][..], true),
+        (scheduled(), &["park"], true),
+        (scheduled(), &["park --until +30d"], true),
+        (scheduled(), &["retry --at +1h"], false),
+        (scheduled(), &["retry", "park"], false),
+        (Row::outbox(), &["park"], false),
+        (Row::outbox(), &["park --until +30d"], false),
+        (Row::outbox().parked(), &[], false),
+        (Row::outbox().failed("boom").scheduled_in("4m"), &[], false),
+    ] {
         let id = db.insert(row).await;
-        let args = [
-            "promote",
-            "--reason",
-            "test",
-            "--yes",
-            "--generation",
-            "1.0.0",
-            "-o",
-            "json",
-        ];
+        let schedule = fetch_schedule(&db, id).await;
+        for line in earlier_changes {
+            make_change(&db, &format!("{line} {id}"));
+        }
 
-        let output = Whizbang::new(&db)
-            .args(args)
-            .args([id.to_string()])
-            .run()
-            .expect_status(0);
-        screens.add_field(&output, "/data/0/warnings");
+        promote(&db, id);
+        expect_done(&db, id, &[OUT_OF_ORDER]);
 
-        let output = expect_done(&db, id, &[OUT_OF_ORDER]);
-        screens.add_field(&output, "/data/0/warnings");
+        let expected = if is_kept { schedule } else { Value::Null };
+        let actual = fetch_schedule(&db, id).await;
+        assert_eq!(actual, expected, "{earlier_changes:?}");
     }
+}
+
+#[suite::test(each_era(C, S, EPlus))]
+async fn the_applications_time_survives_an_undo_and_an_edit(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let reminder = Row::outbox().column("is_event", false).scheduled_in("7d");
+    let id = db.insert(reminder).await;
+    let schedule = fetch_schedule(&db, id).await;
+    promote(&db, id);
+
+    let replay = expect_done(&db, id, &[OUT_OF_ORDER]);
+    screens.add_field(&replay, "/data/0/message");
+    let report = replay.json();
+    let operation = report["summary"]["operation_id"].as_str().unwrap();
+    make_change(&db, &format!("undo {operation}"));
+
+    let body: String = db
+        .scalar(
+            "SELECT jsonb_set(envelope -> 'event_data', '{p}', '{}')::text FROM wh_dead_letters",
+        )
+        .await;
+    let edit = change(&db, &format!("dlq edit {id} --body - {OUT_OF_ORDER}"));
+    edit.stdin(body).run().expect_status(0);
+
+    let copy: Uuid = db.scalar("SELECT message_id FROM wh_outbox").await;
+    assert_eq!(fetch_schedule(&db, copy).await, schedule);
 }
 
 #[suite::test(each_era(B, C, D, S, EPlus))]

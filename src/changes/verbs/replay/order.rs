@@ -46,7 +46,7 @@ impl StreamOrder {
     ) -> Result<Self> {
         let ids: BTreeSet<&Uuid> = dead_letter_ids.iter().collect();
         let requested = select_dead_letters(lookup, |id| ids.contains(id));
-        let mut queries = vec![replay_facts::details_query(lookup, dead_letter_ids)];
+        let mut queries = vec![replay_facts::details_query(tx, lookup, dead_letter_ids)];
         queries.extend(replay_order::stream_letters_query(
             &requested,
             &lookup.awaiting_resend,

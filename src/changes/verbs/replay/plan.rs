@@ -243,7 +243,7 @@ impl<'a> ReplayPlanner<'a> {
         ids: &[Uuid],
     ) -> Result<Self> {
         let mut queries = vec![
-            replay_facts::details_query(candidates, ids),
+            replay_facts::details_query(tx, candidates, ids),
             instances::list_query(tx),
         ];
         queries.extend(instances::never_ran_query(tx));
@@ -538,6 +538,17 @@ impl ReplayItem {
     fn describe_effects(&self) -> Vec<Effect> {
         let facts = &self.message;
         let mut effects = Vec::from_iter(facts.table.map(|table| self.describe_return(table)));
+        if let Some(time) = facts.details.application_schedule {
+            effects.push(Effect::new(
+                format!(
+                    "It isn't due until {}, as the application had scheduled. `retry` sends it \
+                     sooner.",
+                    time.date_and_time()
+                ),
+                "They aren't due until the times that the application had scheduled. `retry` \
+                 sends them sooner.",
+            ));
+        }
 
         let superseded_count = facts.choice.other_open.len() as u64;
         if superseded_count > 0 && facts.is_open() {
@@ -609,6 +620,7 @@ impl ReplayItem {
             message_id: facts.choice.chosen.letter.source_id,
             placed: facts.placement.name(),
             placed_at: facts.placement.created_at(),
+            kept_schedule: facts.details.application_schedule,
             restored_from: self.restoration.source,
             inferred: &self.restoration.inferred,
             is_event: self.inferred_kind(),

@@ -580,6 +580,7 @@ pub(super) fn to_requeue_message(item: &ReplayItem) -> MessageToRequeue {
         message_id: letter.source_id,
         placed_at: item.message.placement.created_at(),
         position: item.message.position,
+        scheduled_for: details.application_schedule,
         image: details
             .before_image
             .map(|before| (before.operation_id, before.ordinal)),

@@ -310,7 +310,7 @@ fn earlier_dead_letter_warnings(row: &WorkRow, earlier: &LetterMatches) -> Vec<W
     warnings
 }
 
-/// Warns if the row is delayed in a way that a replay would not restore.
+/// Warns if the row is delayed in a way that an older service's recovery would not restore.
 ///
 /// A back-off does not count, because it is short and meant to end.
 fn lost_delay_warning(row: &WorkRow, fate: PromotedFate, now: Instant) -> Option<Warning> {
@@ -329,16 +329,12 @@ fn lost_delay_warning(row: &WorkRow, fate: PromotedFate, now: Instant) -> Option
         ));
     }
 
-    let warning = Warning::new(
-        "It loses its delay, so it could run too early.",
-        "They lose their delays, so they could run too early.",
-    );
-    match fate {
-        PromotedFate::Service => Some(warning),
-        // The effect already says that a job can replay it.
-        PromotedFate::Hold => Some(warning.minor()),
-        PromotedFate::GiveUp => None,
-    }
+    (fate == PromotedFate::Service).then(|| {
+        Warning::new(
+            "It loses its delay, so it could run too early.",
+            "They lose their delays, so they could run too early.",
+        )
+    })
 }
 
 /// Explains why a projection row could never be replayed: it needs a stream and an event.

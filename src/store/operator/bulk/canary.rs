@@ -35,14 +35,17 @@ queries! {
         FROM unnest($ordinals::int[]) WITH ORDINALITY AS chosen (ordinal, place)
         WHERE m.operation_id = $operation AND m.ordinal = chosen.ordinal"];
 
-    // The progress of a canary: its remaining members, its done items, whether later members were
-    // started, and the lowest item ordinal, below which a further canary goes.
+    // The progress of a canary: its remaining members, its done and its scheduled items, whether
+    // later members were started, and the lowest item ordinal, below which a further canary goes.
     CANARY_PROGRESS = ["
         SELECT (SELECT count(*) FROM whizbang_operator.members AS m
                 WHERE m.operation_id = $operation AND m.ordinal < $below_ordinal) AS left_to_do,
                (SELECT count(*) FROM whizbang_operator.items AS i
                 WHERE i.operation_id = $operation AND i.ordinal < $below_ordinal
-                  AND i.result = 'done') AS done,
+                  AND i.result = 'done' AND NOT has_kept_schedule(i)) AS done,
+               ARRAY(SELECT i.ordinal FROM whizbang_operator.items AS i
+                     WHERE i.operation_id = $operation AND i.ordinal < $below_ordinal
+                       AND has_kept_schedule(i)) AS scheduled,
                EXISTS (SELECT FROM whizbang_operator.items AS i
                        WHERE i.operation_id = $operation AND i.ordinal >= 0) AS passed,
                (SELECT least(min(i.ordinal), 0) FROM whizbang_operator.items AS i
@@ -78,11 +81,13 @@ struct CanaryCandidate {
 }
 
 /// The progress of an operation's canary.
-#[derive(Clone, Copy, Debug, FromRow)]
+#[derive(Clone, Debug, FromRow)]
 pub struct CanaryProgress {
     pub left_to_do: i64,
     /// The number of messages released to the workers.
     pub done: i64,
+    /// The ordinals of the messages that wait for the application's time, and so prove nothing.
+    pub scheduled: Vec<i32>,
     /// Whether members outside the canary were started, which means that the canary passed.
     pub passed: bool,
     /// The lowest ordinal so far. A further canary gets ordinals below this one.

@@ -23,7 +23,8 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 pub use self::canary::{
-    choose_canary, count_backlog, fetch_canary_progress, preview_canary, save_judged_counts,
+    CanaryProgress, choose_canary, count_backlog, fetch_canary_progress, preview_canary,
+    save_judged_counts,
 };
 pub use self::cancel::require_no_effect;
 pub use self::member_list::MemberList;

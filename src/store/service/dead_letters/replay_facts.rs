@@ -81,8 +81,7 @@ struct DetailsRow {
     before_created_at: Option<Instant>,
     before_position: Option<i64>,
     before_was_requeued: bool,
-    before_scheduled_for: Option<Instant>,
-    before_coalescing: bool,
+    application_schedule: Option<Instant>,
     event_version: Option<i32>,
     event_has_commit_sequence: bool,
     event_scope_is_json_null: bool,
@@ -102,7 +101,7 @@ struct DetailsRow {
 }
 
 /// The query behind [`fetch_details`], for prefetching.
-pub fn details_query(candidates: &ReplayCandidates, ids: &[Uuid]) -> Statement {
+pub fn details_query(tx: &ReadTx<'_>, candidates: &ReplayCandidates, ids: &[Uuid]) -> Statement {
     let (operations, ordinals): (Vec<Option<Uuid>>, Vec<Option<i32>>) = ids
         .iter()
         .map(|id| candidates.images.get(id).copied().unzip())
@@ -113,6 +112,7 @@ pub fn details_query(candidates: &ReplayCandidates, ids: &[Uuid]) -> Statement {
         .param("image_operations", operations)
         .param("image_ordinals", ordinals)
         .param("item_events", event_ids(candidates, ids))
+        .param("service", tx.service())
         .param("awaiting_resend", &candidates.awaiting_resend)
 }
 
@@ -130,7 +130,7 @@ pub async fn fetch_details(
     candidates: &ReplayCandidates,
     ids: &[Uuid],
 ) -> Result<(BTreeMap<Uuid, ReplayDetails>, BTreeMap<Uuid, String>)> {
-    let query = details_query(candidates, ids);
+    let query = details_query(tx, candidates, ids);
     let rows = tx
         .fetch_lenient::<DetailsRow>("read the dead letters", "dead_letter_id", query)
         .await?;
@@ -195,9 +195,8 @@ impl DetailsRow {
             refused_row_remains: self.refused_row_remains,
             conflicting_item: self.conflicting_item,
             before_image: before,
-            scheduled_for: self.before_scheduled_for,
+            application_schedule: self.application_schedule,
             was_discarded: self.was_discarded,
-            was_coalescing: self.before_coalescing,
             event,
             observation_count: self.observation_count,
             saved_is_event: self.saved_is_event,

@@ -11,7 +11,7 @@ WITH replayed AS MATERIALIZED (
            coalesce(d.envelope -> 'metadata', CASE WHEN d.source_table <> 'broker' THEN d.metadata END, '{}') AS metadata,
            compute_partition(d.sent_stream_id) AS partition_number,
            from_message.columns || coalesce(from_event.columns, '{}') || from_letter.columns || item.inferred
-               || from_image.columns AS known,
+               || from_image.columns || jsonb_build_object('scheduled_for', item.scheduled_for) AS known,
            coalesce((image.before ->> 'status')::int, (item.inferred ->> 'status')::int, 0) & ~failed_bit() AS status,
            CASE
                WHEN $restore_priority THEN coalesce(
@@ -21,8 +21,8 @@ WITH replayed AS MATERIALIZED (
                ELSE background_priority()
            END AS priority
     FROM unnest($dead_letters::uuid[], $placement_times::timestamptz[], $image_operations::uuid[],
-                $image_ordinals::int[], $inferred_columns::jsonb[])
-        AS item (dead_letter_id, placed_at, operation_id, ordinal, inferred)
+                $image_ordinals::int[], $inferred_columns::jsonb[], $schedules::timestamptz[])
+        AS item (dead_letter_id, placed_at, operation_id, ordinal, inferred, scheduled_for)
     JOIN LATERAL sent_letter_by_id(item.dead_letter_id) AS d ON d.recovered_at IS NULL
     LEFT JOIN LATERAL item_at(item.operation_id, item.ordinal) AS image ON true
     CROSS JOIN LATERAL (

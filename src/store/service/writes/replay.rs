@@ -18,6 +18,7 @@ use crate::domain::audit_record::ObservationCounts;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
+use crate::store::column;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
@@ -83,6 +84,8 @@ pub struct MessageToRequeue {
     pub placed_at: Instant,
     /// The position in the stream, if the schema stores positions and the message does not go last.
     pub position: Option<i64>,
+    /// When the message is due, unless that is at once.
+    pub scheduled_for: Option<Instant>,
     /// The operation id and item ordinal of the before-image.
     pub image: Option<(Uuid, i32)>,
     /// Inferred columns, by name.
@@ -145,16 +148,19 @@ pub(super) fn deviations_query<'r>(
     let mut letters = Vec::new();
     let mut times = Vec::new();
     let mut positions = Vec::new();
+    let mut schedules = Vec::new();
     for replay in replays {
         letters.push(replay.dead_letter_id);
         times.push(replay.placed_at);
         positions.push(replay.position);
+        schedules.push(replay.scheduled_for);
     }
 
     let check = match table {
         WorkTable::Outbox => statement(DEVIATIONS_OUTBOX)
             .param("placement_times", times)
-            .param("positions", positions),
+            .param("positions", positions)
+            .param("schedules", schedules),
         WorkTable::Inbox => statement(DEVIATIONS_INBOX).param("placement_times", times),
         WorkTable::Perspective => statement(DEVIATIONS_PERSPECTIVE),
     };
@@ -179,6 +185,7 @@ pub(in crate::store) fn bind_replays(
     statement
         .param("dead_letters", letters)
         .param("placement_times", times)
+        .param("schedules", column(replays, |replay| replay.scheduled_for))
         .param("image_operations", operations)
         .param("image_ordinals", ordinals)
         .param("inferred_columns", inferred)

@@ -1,11 +1,15 @@
 //! `--canary`: a few messages go first, and the rest only if those succeed.
 
+use uuid::Uuid;
+
 use super::{
     OVERRIDES, assert_audit_has_items, change_command, count_requeued, insert_dead_letters,
     lines_with, replay_command, run_with_worker, show_outcomes, summary, totals,
 };
+use crate::support::change::{change, make_change};
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
+use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::{RowOutcome, publish};
 
@@ -110,6 +114,31 @@ async fn a_canary_that_nobody_runs_stops_the_rest(db: TestDatabase) {
         ([30, 5, 0, 0, 25], (5, 5))
     );
     screens.add_part(&output, "canary", lines_with(&output.stderr, "canary"));
+}
+
+#[suite::test(any_era(C, EPlus))]
+async fn a_scheduled_message_and_its_followers_do_not_count_as_a_canary(db: TestDatabase) {
+    let stream = Uuid::from_u128(1);
+    let reminder = Row::outbox().stream(stream).scheduled_in("7d");
+    db.insert(reminder.at("-5m")).await;
+    db.insert(Row::outbox().stream(stream).at("-4m")).await;
+    let healthy = db.insert(Row::outbox().at("-3m")).await;
+    make_change(
+        &db,
+        "promote --never-attempted --include-postponed --generation g",
+    );
+
+    let line = "replay --status promoted --allow-out-of-order --canary 2 --canary-wait 20s";
+    let replay = change(&db, line).spawn();
+    let only_healthy = format!("message_id = '{healthy}'");
+    db.wait_until(&format!(
+        "SELECT count(*) = 1 FROM wh_outbox WHERE {only_healthy}"
+    ))
+    .await;
+    publish(&db, &only_healthy).await;
+
+    replay.wait().expect_status(0);
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 2);
 }
 
 #[suite::test(any_era)]

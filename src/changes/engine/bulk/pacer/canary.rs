@@ -63,7 +63,7 @@ impl Pacer {
                 self.canary_passed = true;
             } else if canary.left_to_do > 0 || self.top_up_canary(context, canary.done).await? {
                 return Ok(CanaryStatus::Running);
-            } else if let Some(status) = self.judge_canary(context, canary.done, &mut wait).await? {
+            } else if let Some(status) = self.judge_canary(context, &canary, &mut wait).await? {
                 return Ok(status);
             }
         }
@@ -80,19 +80,21 @@ impl Pacer {
         }
     }
 
-    /// Polls the outcomes of the canary's `size` messages once. Then it passes the canary, stops
+    /// Polls the outcomes of the canary's messages once. Then it passes the canary, stops
     /// the operation, moves on to another canary, or sleeps until the next poll.
     async fn judge_canary(
         &mut self,
         context: &mut Context<'_>,
-        size: i64,
+        canary: &bulk::CanaryProgress,
         wait: &mut CanaryWait,
     ) -> Result<Option<CanaryStatus>> {
         let below = Some(self.canary_below);
-        let messages = context
+        let mut messages = context
             .store
             .read(async |tx| outcomes::fetch_outcomes(tx, self.operation, below).await)
             .await?;
+        messages.retain(|message| !canary.scheduled.contains(&message.ordinal));
+
         let total = messages.len();
         let outcomes = || messages.iter().map(|message| message.outcome);
         let refailed = outcomes().filter(|it| it.has_failed_again()).count();
@@ -130,7 +132,7 @@ impl Pacer {
         let started_at = *wait.started_at.get_or_insert_with(|| {
             let step = match self.processed_count {
                 0 => "waiting for the canary of an earlier run again".to_owned(),
-                _ => format!("running {size} first"),
+                _ => format!("running {} first", canary.done),
             };
             context.console.note(&format!(
                 "canary: {step}; the rest follow if it passes (timeout: {timeout})"

@@ -54,11 +54,20 @@ SELECT
     coalesce(image.before ->> 'created_at', image.before ->> 'received_at')::timestamptz AS before_created_at,
     (image.before ->> 'emission_position')::bigint AS before_position,
     image.before ->> 'recovered_from_dead_letter_id' IS NOT NULL AS before_was_requeued,
-    (SELECT coalesce(was.scheduled_for, (d.envelope ->> 'scheduled_for')::timestamptz)
-     FROM jsonb_to_record(coalesce(image.before, '{}'))
-         AS was (status int, scheduled_for timestamptz, instance_id uuid, lease_expiry timestamptz)
-     WHERE is_backing_off(was) IS NOT TRUE) AS before_scheduled_for,
-    coalesce(image.before ->> 'coalesce_group', d.envelope ->> 'coalesce_group') IS NOT NULL AS before_coalescing,
+
+    -- The time that the application had set (facts §18.8). A park or a retry time may have covered it, and a `retry`
+    -- that made the message due sooner has ended it.
+    CASE WHEN d.source_table = 'wh_outbox' AND was.scheduled_for IS NOT NULL AND NOT was.is_failed AND NOT was.is_grouped THEN (
+        SELECT own.time
+        FROM (
+            SELECT CASE WHEN bool_or(c.kind IS NOT NULL AND keeps_schedule(was.scheduled_for, c.until))
+                        THEN max(c.application_schedule) ELSE nullif(was.scheduled_for, 'infinity') END AS time,
+                   min(coalesce(c.until, '-infinity')) FILTER (WHERE c.kind = 'rescheduled') AS retried_at
+            FROM (SELECT * FROM schedule_changes AS c WHERE c.message_id = d.source_id AND c.service = $service OFFSET 0) AS c
+            WHERE c.source_table = 'outbox'
+        ) AS own
+        WHERE own.time > now() AND (own.retried_at < own.time) IS NOT TRUE
+    ) END AS application_schedule,
 
     -- The stored event, and how often a received message has arrived.
     event.version AS event_version,
@@ -107,6 +116,13 @@ LEFT JOIN LATERAL (
     WHERE i.operation_id = asked.operation_id AND i.ordinal = asked.ordinal
     OFFSET 0
 ) AS image ON true
+CROSS JOIN LATERAL (
+    -- A dead letter doesn't have its row's status, but a message without an attempt can't have been backing off.
+    SELECT coalesce(saved.scheduled_for, (d.envelope ->> 'scheduled_for')::timestamptz) AS scheduled_for,
+           coalesce(has_failed(saved), d.attempts_when_dlq > 0) AS is_failed,
+           coalesce(saved.coalesce_group, d.envelope ->> 'coalesce_group') IS NOT NULL AS is_grouped
+    FROM jsonb_to_record(coalesce(image.before, '{}')) AS saved (status int, scheduled_for timestamptz, coalesce_group text)
+) AS was
 LEFT JOIN LATERAL (
     SELECT e.version, e.commit_sequence, e.scope, e.flags, e.created_at
     FROM event_rows AS e

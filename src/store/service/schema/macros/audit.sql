@@ -53,6 +53,9 @@ was_handed_over($item) := coalesce(($item.after ->> 'handed_over')::boolean, fal
 has_lost_flags($message_id) :=
     (SELECT true FROM recorded_items AS lossy WHERE lossy.message_id = $message_id AND lossy.after -> 'lost' ? 'flags' LIMIT 1) IS TRUE;
 
+-- Whether a replay has requeued the message with the time that the application had set.
+has_kept_schedule($item) := $item.result = 'done' AND $item.after ->> 'kept_schedule' IS NOT NULL;
+
 -- The schedule that the change gave to the row.
 schedule_after($item) := ($item.after ->> 'scheduled_for')::timestamptz;
 

@@ -14,7 +14,7 @@ CROSS JOIN LATERAL (
     SELECT CASE WHEN i.before ? 'dead_letter_id'
         THEN '{"attempts": 0, "error": null, "processed_at": null, "instance_id": null, "lease_expiry": null, "scheduled_for": null}'
              || CASE '{table}'
-                 WHEN 'wh_outbox' THEN jsonb_build_object('created_at', i.after -> 'placed_at')
+                 WHEN 'wh_outbox' THEN jsonb_build_object('created_at', i.after -> 'placed_at', 'scheduled_for', i.after -> 'kept_schedule')
                  WHEN 'wh_inbox' THEN jsonb_build_object('received_at', i.after -> 'placed_at')
                  ELSE '{}'
              END
