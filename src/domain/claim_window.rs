@@ -8,6 +8,9 @@
 //! the service removes it with its next lease. The schedule stays, so it ends in
 //! [`SET_ASIDE_MICROS`], which shows that it never was the row's own.
 //!
+//! The service doesn't let the outbox rows of one store call wait for each other. So those behind
+//! a row that an operator has stopped are always set aside, and get exactly its schedule.
+//!
 //! Newer events overtake projection items that are set aside, so that is done only from 200, when
 //! their queue would otherwise stop. The events behind a parked inbox event stay leased. If there
 //! are about 100, the instance looks at only 8 messages in each other queue. They can't be set
@@ -79,6 +82,10 @@ pub struct MovedFollowers {
     pub returned: u64,
     /// Those that should have been set aside, but were locked or refused.
     pub left_due: u64,
+    /// Those that were set aside because they share their store call with a stopped row.
+    pub held: u64,
+    /// Those of such a call that a worker was just claiming.
+    pub not_held: u64,
 }
 
 impl MovedFollowers {

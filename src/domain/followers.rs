@@ -15,7 +15,7 @@ pub struct QueuedRow {
     pub stream_id: Uuid,
     /// Rows of different projections do not wait for each other.
     pub perspective_name: Option<String>,
-    /// The row's place in the queue. Rows at the same place do not wait for each other.
+    /// The row's place in the queue. Outbox rows of one store call share theirs.
     pub place: i64,
     /// What orders the outbox rows at the same place, if the schema stores it.
     pub position: Option<i64>,
@@ -48,8 +48,6 @@ pub struct BlockingImpact {
     pub follower_count: u64,
     /// Followers that an instance holds already.
     pub leased_count: u64,
-    /// Other rows at the target's own position. They don't wait for it.
-    pub tied_count: u64,
     /// Earlier rows that block the target.
     pub earlier_blocker_count: u64,
     /// The first other row that keeps some followers waiting, if there is one.
@@ -96,19 +94,17 @@ pub fn blocking_impact(
     let followers: Vec<&QueuedRow> = others
         .iter()
         .copied()
-        .filter(|row| row.waiting && row.place > target.place)
+        .filter(|row| row.waiting && row.sort_key() > target.sort_key())
         .collect();
     let earlier_blockers = others
         .iter()
-        .filter(|row| row.blocks && row.place < target.place)
+        .filter(|row| row.blocks && row.sort_key() < target.sort_key())
         .count();
 
     // The last follower counts too if it waits for its own schedule.
-    let last_follower_position = followers.iter().map(|row| row.place).max();
-    let delays_a_follower = |row: &QueuedRow| {
-        last_follower_position
-            .is_some_and(|last| row.place < last || (row.waiting && row.place == last))
-    };
+    let last_follower_position = followers.iter().map(|row| row.sort_key()).max();
+    let delays_a_follower =
+        |row: &QueuedRow| last_follower_position.is_some_and(|last| row.sort_key() <= last);
     let next_blocker = others
         .iter()
         .filter(|row| row.blocks && delays_a_follower(row))
@@ -119,10 +115,6 @@ pub fn blocking_impact(
         leased_count: followers
             .iter()
             .filter(|row| !row.due && !row.blocks)
-            .count() as u64,
-        tied_count: others
-            .iter()
-            .filter(|row| row.waiting && row.place == target.place)
             .count() as u64,
         earlier_blocker_count: earlier_blockers as u64,
         next_blocker: next_blocker.map(|blocker| NextBlocker {
@@ -194,7 +186,6 @@ mod tests {
         let first = BlockingImpact {
             follower_count: 3,
             leased_count: 0,
-            tied_count: 0,
             earlier_blocker_count: 0,
             next_blocker: blocked_by(3),
         };
@@ -204,7 +195,6 @@ mod tests {
             BlockingImpact {
                 follower_count: 1,
                 leased_count: 0,
-                tied_count: 0,
                 earlier_blocker_count: 1,
                 next_blocker: blocked_by(1)
             }
@@ -244,11 +234,19 @@ mod tests {
     }
 
     #[test]
-    fn rows_at_the_same_position_or_in_other_queues_do_not_wait() {
-        let same_position = QueuedRow {
+    fn only_the_later_rows_of_a_store_call_follow() {
+        let queue = [1, 2, 3].map(|number| QueuedRow {
             place: 1,
-            ..due_row(2)
-        };
+            position: Some(9 - number as i64),
+            ..due_row(number)
+        });
+
+        assert_eq!(impact_of(&queue, 3).follower_count, 2);
+        assert_eq!(impact_of(&queue, 1).follower_count, 0);
+    }
+
+    #[test]
+    fn finished_rows_and_those_in_other_queues_do_not_wait() {
         let other_projection = QueuedRow {
             perspective_name: Some("Other".to_owned()),
             ..due_row(3)
@@ -258,7 +256,7 @@ mod tests {
             ..due_row(4)
         };
         assert_eq!(
-            impact_of(&[blocker(1), same_position, other_projection, finished], 1).follower_count,
+            impact_of(&[blocker(1), other_projection, finished], 1).follower_count,
             0
         );
         assert_eq!(blocking_impact(&[], Uuid::nil(), &BTreeSet::new()), None);

@@ -54,7 +54,15 @@ pub fn describe_leased_followers(count: u64) -> String {
     format!("{messages} already leased, and may still be sent.")
 }
 
-/// Says that `count` outbox rows have the same `created_at` as a postponed one (facts §18.1).
+pub fn leased_followers_warning(count: u64) -> Warning {
+    Warning::new(
+        describe_leased_followers(count),
+        "Some messages behind them are already leased, and may still be sent.",
+    )
+}
+
+/// Says that `count` outbox rows have the same `created_at` as one that the service or the
+/// application has postponed (facts §18.1).
 pub fn describe_tied_rows(count: u64) -> String {
     let messages = counted(count, "other message was", "other messages were");
     format!("{messages} stored at the same moment, and can overtake it.")

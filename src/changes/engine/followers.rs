@@ -1,4 +1,5 @@
-//! Keeps a change from stopping the streams that it is not about.
+//! Keeps a change from stopping the streams that it is not about, and a message from overtaking a
+//! stopped one of its own store call.
 //!
 //! After every change to a queue, the followers in its streams are [set aside or brought
 //! back](crate::domain::claim_window), as the rows ahead of them now require. No verb has to know
@@ -25,7 +26,9 @@ use crate::store::service::writes::{stream_locks, wakeups};
 /// Moves the followers in the streams of the changed items, and says so in the first outcome of
 /// each stream.
 pub(super) async fn settle(tx: &mut AuditedTx<'_>, outcomes: &mut [ItemOutcome]) -> Result<()> {
+    let can_postpone = matches!(tx.action(), ChangeAction::Park | ChangeAction::Retry);
     for table in WorkTable::ALL {
+        let mut postponed = Vec::new();
         let mut first_outcomes: BTreeMap<Uuid, &mut ItemOutcome> = BTreeMap::new();
         for outcome in &mut *outcomes {
             if let Some(target) = &outcome.target
@@ -33,12 +36,13 @@ pub(super) async fn settle(tx: &mut AuditedTx<'_>, outcomes: &mut [ItemOutcome])
                 && outcome.result == ItemResult::Done
                 && target.source_table.is(table)
             {
+                postponed.extend(can_postpone.then_some(target.message_id));
                 first_outcomes.entry(stream).or_insert(outcome);
             }
         }
 
-        if !first_outcomes.is_empty() && tx.capabilities().has_claim_window(table) {
-            settle_in_table(tx, table, first_outcomes).await?;
+        if !first_outcomes.is_empty() && tx.capabilities().sets_aside(table) {
+            settle_in_table(tx, table, first_outcomes, &postponed).await?;
         }
     }
     Ok(())
@@ -48,17 +52,19 @@ async fn settle_in_table(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     first_outcomes: BTreeMap<Uuid, &mut ItemOutcome>,
+    postponed: &[Uuid],
 ) -> Result<()> {
     let streams: Vec<Uuid> = first_outcomes.keys().copied().collect();
     // Two changes that each release one of two blockers would both leave the followers aside. Most
     // verbs have this lock already.
     stream_locks::lock(tx, &streams).await?;
 
-    let followers = set_aside::find_followers(tx, table, &streams).await?;
+    let followers = set_aside::find_followers(tx, table, &streams, postponed).await?;
     let (aside, mut due): (Vec<Follower>, Vec<Follower>) =
         followers.into_iter().partition(|row| row.is_set_aside);
-    if tx.action() != ChangeAction::SetAside && !is_crowded(tx, table, due.len()).await? {
-        due.clear();
+    let blocked_count = due.iter().filter(|row| !row.is_held).count();
+    if tx.action() != ChangeAction::SetAside && !is_crowded(tx, table, blocked_count).await? {
+        due.retain(|row| row.is_held);
     }
 
     // A trial only counts, because a worker would skip the rows that it locked.
@@ -74,6 +80,8 @@ async fn settle_in_table(
         match row.until {
             None => counts.returned += 1,
             Some(_) if row.is_set_aside => counts.kept_aside += 1,
+            Some(_) if row.is_held && skipped.contains(&row.id) => counts.not_held += 1,
+            Some(_) if row.is_held => counts.held += 1,
             Some(_) if skipped.contains(&row.id) => counts.left_due += 1,
             Some(_) => counts.set_aside += 1,
         }
@@ -100,6 +108,7 @@ async fn is_crowded(
 ) -> Result<bool> {
     let limit = crowded_from(table);
     Ok(match i64::try_from(follower_count) {
+        _ if !tx.capabilities().has_claim_window(table) => false,
         Ok(0) => false,
         Ok(count) if count < limit => claim_window::has_blocked_rows(tx, table, limit)
             .await?
@@ -138,6 +147,11 @@ fn record(outcome: &mut ItemOutcome, table: WorkTable, moved: MovedFollowers) {
     {
         outcome.warnings.push(price);
     }
+    if moved.not_held > 0 {
+        outcome
+            .warnings
+            .push(overtaking::leased_followers_warning(moved.not_held));
+    }
     if moved.left_due > 0 {
         let retry = command!("stream set-aside");
         outcome.warnings.push(Warning::new(
@@ -153,7 +167,8 @@ fn record(outcome: &mut ItemOutcome, table: WorkTable, moved: MovedFollowers) {
     }
 
     let fields = SharedFields {
-        followers_set_aside: Some(moved.set_aside + moved.kept_aside).filter(|&count| count > 0),
+        followers_set_aside: Some(moved.set_aside + moved.held + moved.kept_aside)
+            .filter(|&count| count > 0),
         followers_returned: Some(moved.returned).filter(|&count| count > 0),
         ..SharedFields::default()
     };

@@ -35,7 +35,7 @@ pub async fn describe_fewer_attempts(
     };
     Ok(Some(format!(
         "This list hides {messages} with fewer than {DEFAULT_MAX_ATTEMPTS} attempts, which a \
-         change with this filter would include. Add --min-attempts 0 to list all."
+         change with this filter may include. Add --min-attempts 0 to list all."
     )))
 }
 

@@ -2,14 +2,15 @@
 
 use uuid::Uuid;
 
-use super::{queue_up, run, send_stream};
-use crate::support::change::change;
-use crate::support::data::WorkTable::Perspective;
+use super::{queue_up, run, run_all, send_stream};
+use crate::support::change::{change, make_change};
+use crate::support::data::WorkTable::{Outbox, Perspective};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::living_service::{Broker, LivingService, TOO_LARGE, UNREACHABLE};
-use crate::support::row::Row;
+use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
+use crate::support::worker::Worker;
 
 const WARNING: &str = "can overtake it";
 
@@ -97,28 +98,77 @@ async fn a_message_without_followers_cannot_be_overtaken(db: TestDatabase) {
     assert!(!is_warned_about(&db, alone));
 }
 
-#[suite::test(any_era)]
-async fn messages_that_were_stored_together_do_not_wait_for_each_other(db: TestDatabase) {
-    let mut service = LivingService::start(&db).await;
-    let [head, others @ ..] = failed_stream(&db, TOO_LARGE).await;
-    db.execute("UPDATE wh_outbox SET created_at = now()").await;
+/// Adds the messages of one store call, in their order.
+async fn store_together<const N: usize>(db: &TestDatabase, rows: [Row; N]) -> [Uuid; N] {
+    let (stream, stored_at) = (Uuid::now_v7(), time("-1m"));
+    let ids = rows.each_ref().map(Row::message_id);
+    for row in rows {
+        db.insert(row.stream(stream).at(&stored_at)).await;
+    }
+    ids
+}
 
+#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+async fn a_park_holds_back_the_later_messages_of_its_store_call(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    for park in ["park", "park --until +2h", "retry --at +2h"] {
+        for release in ["unpark ID", "undo"] {
+            let release = if park.starts_with("retry") {
+                release.replace("unpark", "retry")
+            } else {
+                release.to_owned()
+            };
+            let [earlier, head, later @ ..] =
+                store_together(&db, [(); 4].map(|()| Row::outbox())).await;
+
+            make_change(&db, &format!("{park} {head}"));
+            assert_eq!(run_all(&mut worker, Outbox).await, [earlier], "{park}");
+            let times = "SELECT count(DISTINCT scheduled_for) FROM wh_outbox";
+            assert_eq!(db.scalar::<i64>(times).await, 1, "{park}");
+
+            make_change(&db, &release.replace("ID", &head.to_string()));
+            let mut ran = run_all(&mut worker, Outbox).await;
+            ran.sort();
+            assert_eq!(ran, [head, later[0], later[1]], "{park}, {release}");
+        }
+    }
+}
+
+#[suite::test(any_era(C, EPlus))]
+async fn the_rest_of_a_store_call_waits_for_the_back_off_after_a_park(db: TestDatabase) {
     let mut screens = Screens::new();
-    screens.add(&run(&db, &format!("park {head} --dry-run")));
-    screens.add(&run(&db, &format!("stream blocked {head}")));
+    let mut worker = Worker::start(&db).await;
+    let failed = |wait| Row::outbox().failed("refused").scheduled_in(wait);
+    let rows = [failed("4m"), failed("2m"), Row::outbox()];
+    let [head, ..] = store_together(&db, rows).await;
+    let count_with_head = format!(
+        "SELECT count(*) FROM wh_outbox
+         WHERE scheduled_for = (SELECT scheduled_for FROM wh_outbox WHERE message_id = '{head}')"
+    );
 
-    // The head gets its back-off again, and the others become due.
-    change(&db, &format!("stream park {head}"))
-        .json_output()
-        .run()
-        .expect_status(0);
-    let unparked = change(&db, &format!("stream unpark {head}"))
-        .json_output()
-        .run();
-    unparked.assert_stdout_contains("at the same moment");
+    let blocked = format!("stream blocked {head} -o json");
+    run(&db, &blocked).assert_stdout_contains("at the same moment");
+    screens.add(&run(&db, &format!("park {head} --reason r --yes")));
+    assert_eq!(db.scalar::<i64>(&count_with_head).await, 3);
+    assert_eq!(run(&db, &blocked).json()["data"][0]["followers"], 2);
 
-    service.work().await;
-    assert_eq!(service.ran, others);
+    make_change(&db, &format!("unpark {head}"));
+    assert_eq!(db.scalar::<i64>(&count_with_head).await, 3);
+
+    make_change(&db, &format!("retry {head}"));
+    assert_eq!(run_all(&mut worker, Outbox).await.len(), 3);
+}
+
+#[suite::test(any_era(C, EPlus))]
+async fn the_applications_time_holds_back_nothing_of_its_store_call(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let scheduled = || Row::outbox().scheduled_in("7d");
+    let [reminder, event, _] = store_together(&db, [scheduled(), Row::outbox(), scheduled()]).await;
+
+    make_change(&db, &format!("park {reminder}"));
+    make_change(&db, &format!("unpark {reminder}"));
+
+    assert_eq!(run_all(&mut worker, Outbox).await, [event]);
 }
 
 #[suite::test(any_era)]

@@ -141,7 +141,6 @@ impl StreamQueues {
         let warnings = [
             self.blocking_warning(row, capabilities),
             self.leased_followers_warning(row),
-            self.tie_warning(row),
             self.narrowed_window_warning(row),
             price,
         ];
@@ -208,12 +207,7 @@ impl StreamQueues {
 
     fn leased_followers_warning(&self, row: &WorkRow) -> Option<Warning> {
         let count = self.leased_follower_count(row);
-        (count > 0).then(|| {
-            Warning::new(
-                overtaking::describe_leased_followers(count),
-                "Some messages behind them are already leased, and may still be sent.",
-            )
-        })
+        (count > 0).then(|| overtaking::leased_followers_warning(count))
     }
 
     /// Warns if postponing a received event leaves so many leased that other queues can stop.
@@ -222,17 +216,6 @@ impl StreamQueues {
             .follower_count(row)
             .is_none_or(|count| count >= MANY_WAITING_EVENTS);
         (row.is_unstored && has_many).then(|| Warning::general(describe_narrowed_window()))
-    }
-
-    /// Warns if other messages of the stream have the same place as an outbox row.
-    pub fn tie_warning(&self, row: &WorkRow) -> Option<Warning> {
-        let count = self.impact_of(row)?.tied_count;
-        (row.table == WorkTable::Outbox && count > 0).then(|| {
-            Warning::new(
-                overtaking::describe_tied_rows(count),
-                "Messages that were stored at the same moment can overtake them.",
-            )
-        })
     }
 
     /// Warns if the followers of a row may run before it once it is due.

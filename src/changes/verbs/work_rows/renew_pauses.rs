@@ -84,11 +84,11 @@ async fn keep_followers_aside(
     table: WorkTable,
     streams: &[Uuid],
 ) -> Result<()> {
-    if !tx.capabilities().has_claim_window(table) {
+    if !tx.capabilities().sets_aside(table) {
         return Ok(());
     }
 
-    let mut followers = set_aside::find_followers(tx, table, streams).await?;
+    let mut followers = set_aside::find_followers(tx, table, streams, &[]).await?;
     followers.retain(|row| row.is_set_aside && row.until.is_some());
     set_aside::reschedule(tx, table, &followers).await
 }

@@ -176,10 +176,6 @@ impl WorkRowRule for UnparkRule {
                 .extend(work_rows::claim_warning(row, tx.capabilities()));
 
             facts.new_schedule = restored.and_then(|restored| restored.scheduled_for);
-            if !facts.will_be_due() {
-                item.warnings
-                    .extend(facts.batch.queues.tie_warning(&facts.row));
-            }
             retention::renew_or_check(item, retention);
             self.attempt_limit.check(item, tx.capabilities());
         }

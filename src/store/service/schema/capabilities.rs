@@ -173,6 +173,12 @@ impl Capabilities {
         table != WorkTable::Inbox && self.has_split_inbox()
     }
 
+    /// Whether a change may set rows of this table aside: to keep them out of the claim's window,
+    /// or to hold them behind a stopped outbox row of their store call.
+    pub fn sets_aside(&self, table: WorkTable) -> bool {
+        table == WorkTable::Outbox || self.has_claim_window(table)
+    }
+
     /// Whether the outbox's worker stops a stream when one of its messages fails (facts §18.1).
     /// The probe lists the claim only if it has the argument that came with that.
     pub fn stops_stream_at_failure(&self) -> bool {

@@ -1,4 +1,5 @@
--- Reads a stream's waiting outbox rows. A row waits for blocking rows that are strictly earlier (facts §4).
+-- Reads a stream's waiting outbox rows. A row waits for blocking rows that are strictly earlier (facts §4),
+-- and for one of its own store call only if it is set aside.
 -- idx_outbox_scheduled_for finds the blockers, and idx_outbox_stream_run finds the rest. Without that index this is a
 -- scan and needs a timeout. Rows waiting to be grouped are never followers. They block if $grouped_rows_block is set,
 -- and otherwise one of them is returned as an example. A row that is set aside counts as a blocker only if it
@@ -35,7 +36,8 @@ CROSS JOIN LATERAL (
            array_agg(row.message_id ORDER BY outbox_order_columns(row)) AS ids
     FROM (
         SELECT o.message_id, o.created_at, o.emission_position,
-               coalesce(o.created_at > b.times[1], false) AS behind,
+               coalesce(o.created_at > b.times[1] OR o.created_at = b.times[1] AND has_aside_mark(o) AND o.message_id <> b.ids[1],
+                        false) AS behind,
                coalesce(o.created_at > b.times[2], false) AS behind_second,
                is_postponed(o) AS blocks, NOT is_free_of_workers(o) AND is_due(o) AS is_leased,
                NOT has_own_wait(o) AND is_unleased(o) AS free

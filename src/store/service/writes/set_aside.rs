@@ -32,24 +32,31 @@ pub struct Follower {
     pub id: Uuid,
     pub stream_id: Uuid,
     pub is_set_aside: bool,
+    /// It is behind a stopped row of its own store call, and waits only if it is set aside.
+    pub is_held: bool,
     /// `None` if nothing blocks it any longer.
     pub until: Option<Instant>,
 }
 
 /// Finds the rows of these streams that could be set aside, and those that need a new schedule.
+///
+/// `postponed` are the rows that this change has stopped, which the audit log doesn't show yet.
 pub async fn find_followers(
     tx: &mut ReadTx<'_>,
     table: WorkTable,
     streams: &[Uuid],
+    postponed: &[Uuid],
 ) -> Result<Vec<Follower>> {
     let find = statement(FOLLOWERS)
         .for_table(queue_shape(table))
         .param("streams", streams)
+        .param("postponed", postponed)
+        .param("service", tx.service())
         .in_index_order();
     tx.fetch_all("look for the followers", find).await
 }
 
-/// Sets due rows aside, except those that another session has locked. Returns the ids of those
+/// Sets rows aside, except those that another session has locked. Returns the ids of those
 /// that it changed.
 pub async fn set_aside(
     tx: &mut AuditedTx<'_>,

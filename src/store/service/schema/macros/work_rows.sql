@@ -65,6 +65,9 @@ is_free_of_workers($row) := is_unleased($row) IS TRUE OR has_hold_lease($row);
 -- Whether a row's own state lets a worker claim it during a change's transaction.
 could_be_claimed($row) := is_unprocessed($row) AND NOT is_scheduled_ahead($row) AND is_free_of_workers($row);
 
+-- Whether a row would lose no more than a back-off by being set aside.
+can_be_set_aside($row) := could_be_claimed($row) OR is_unprocessed($row) AND is_backing_off($row) AND is_free_of_workers($row);
+
 -- Whether a row differs in this column from its earlier `$image` only because it was set aside, because its pause was
 -- renewed, or because a change was killed while it held the row's stream.
 is_incidental_change($row, $column, $image) :=

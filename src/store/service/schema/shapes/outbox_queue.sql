@@ -3,7 +3,7 @@
 --
 -- Rows with an expired lease have a window of their own, and so don't count.
 SELECT w.message_id AS id, w.stream_id, '' AS perspective_name, w.created_at AS place, 0 AS urgency, w.created_at,
-       w.scheduled_for, w.instance_id, w.lease_expiry, w.processed_at,
+       w.scheduled_for, w.instance_id, w.lease_expiry, w.processed_at, w.status, w.emission_position,
        w.instance_id IS NULL AND is_due(w) AS wants_place
 FROM outbox_rows AS w
 WHERE is_in_line(w)

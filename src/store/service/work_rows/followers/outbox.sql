@@ -3,7 +3,6 @@
 -- later rows cannot be claimed before "until". "due" means that the row's own schedule and lease allow a claim (facts
 -- §4).
 SELECT line.message_id, line.stream_id, NULL::text AS perspective_name,
-       -- Rows created at the same instant do not wait for each other.
        rank() OVER (PARTITION BY line.stream_id ORDER BY line.created_at) AS place, line.emission_position AS position,
        NOT line.grouped AS waiting, line.later AS blocks, line.scheduled_for AS until, NOT line.later AND NOT line.leased AS due
 FROM (
