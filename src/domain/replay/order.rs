@@ -48,7 +48,8 @@ pub struct LaterMessages {
     pub has_live_lease: bool,
     /// A later row is leased by an instance that may be dead.
     pub has_doubtful_lease: bool,
-    /// The stream has a waiting row that is not an event. Such rows leave no trace after they run.
+    /// The stream has a waiting row that is not an event, and was never a dead letter. Such rows
+    /// leave no trace after they run.
     pub has_non_events: bool,
     /// A later row waits.
     pub has_waiting_row: bool,

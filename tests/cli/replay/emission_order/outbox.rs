@@ -326,3 +326,19 @@ async fn nothing_warns_about_ids_if_the_order_is_kept(db: TestDatabase) {
         assert_eq!(send_all(&mut worker, &events).await, [event.number]);
     }
 }
+
+#[suite::test(each_era(B, C, D, S, EPlus))]
+async fn a_replayed_command_does_not_make_the_order_of_the_events_unknown(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let messages = emit(&db, "cee", StoreCalls::Several).await;
+    kill(&mut worker, &messages).await;
+
+    run_change(&db, &format!("{REPLAY} {}", messages[0].id)).expect_status(0);
+    run_change(&db, &format!("replay {}", messages[1].id)).expect_status(0);
+
+    // A command that never died shows that the stream has messages which leave no trace.
+    let messages = emit(&db, "eec", StoreCalls::Several).await;
+    kill(&mut worker, &messages[..2]).await;
+    let refused = run_change(&db, &format!("replay {}", messages[0].id)).expect_status(6);
+    assert_eq!(refused.json()["data"][0]["code"], "order-unknown");
+}

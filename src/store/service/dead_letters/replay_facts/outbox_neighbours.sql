@@ -19,7 +19,14 @@
            bool_or(is_leased(m) AND m.instance_id = ANY ($live_instances)) OVER behind AS has_live_lease,
            bool_or(is_leased(m) AND m.instance_id <> ALL ($live_instances)) OVER behind AS has_doubtful_lease
     FROM (
-        SELECT m.*, m.message_id::text COLLATE "C" AS id, NOT m.is_event AND m.version IS NULL AS is_non_event FROM line AS m
+        -- A command says no more about newer messages after its replay than it did as a dead letter.
+        SELECT m.*, m.message_id::text COLLATE "C" AS id,
+               NOT m.is_event AND m.version IS NULL AND NOT m.was_requeued AND m.message_id NOT IN (
+                   SELECT d.source_id FROM wh_dead_letters AS d
+                   WHERE d.stream_id = ANY (ARRAY(SELECT DISTINCT w.stream_id FROM waiting AS w WHERE NOT w.is_event))
+                     AND d.source_table = 'wh_outbox'
+               ) AS is_non_event
+        FROM line AS m
     ) AS m
     WINDOW ahead AS (PARTITION BY m.stream_id ORDER BY m.emission_rank ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING),
            behind AS (PARTITION BY m.stream_id ORDER BY m.emission_rank DESC ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING)
