@@ -16,7 +16,6 @@ use uuid::Uuid;
 
 pub use self::batch::ItemBatch;
 pub use self::consent::requirements::{check_expected, warn_about_unused_flags};
-use self::engine::any_verb::AnyVerb;
 pub use self::engine::exclusions::check_exclusions_of_list;
 pub use self::engine::guards::{ConfiguredGuards, RunnableMessage};
 pub use self::engine::locks::{Locks, OnLocked};
@@ -32,7 +31,6 @@ use crate::domain::saga::closed::MessageStop;
 use crate::error::Result;
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::session::context::{ChangeRoute, Context};
-use crate::settings::Settings;
 use crate::settings::Sourced;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::schema::capabilities::Capabilities;
@@ -113,11 +111,6 @@ pub trait Verb {
     /// When the service would make the same change by itself, if it would. The prompt mentions this
     /// when it asks about a risk.
     fn happens_anyway_at(&self, _item: &PlannedItem<Self::Facts>) -> Option<Instant> {
-        None
-    }
-
-    /// The same change with or without a prompt, if a prompt admits more items than a script does.
-    fn with_prompt(&self, _has_prompt: bool, _settings: &Settings) -> Option<Box<dyn AnyVerb>> {
         None
     }
 

@@ -193,10 +193,6 @@ impl<F: ItemFilter> SelectionArgs<F> {
         self.ids.is_empty() && !self.postponed.include_postponed
     }
 
-    pub fn is_plan_only(&self) -> bool {
-        self.bulk.plan_only
-    }
-
     /// Makes the change hold all selected dead letters first, so that the service can't recover
     /// one before the change reaches it.
     pub fn enable_reservation(&mut self) {

@@ -55,9 +55,7 @@ impl ReplayArgs {
             table: self.selection.table(),
             skip_held: self.selection.is_filter_without_status(),
             is_one_per_second: self.is_one_per_second(),
-            ..self
-                .options
-                .with_prompt(self.is_confirmed_at_prompt(context))
+            ..self.options.including_outage()
         };
         let mut replay = ReplayVerb::new(options, &context.settings)?;
 
@@ -104,18 +102,6 @@ impl ReplayArgs {
         let pace = &self.selection.bulk.pace;
         pace.resolve(ChangeAction::Replay, &Value::Null)
             .is_ok_and(|pace| pace.parameters()["rate"] == 1)
-    }
-
-    /// Whether somebody sees a preview of this replay, and decides about it then.
-    fn is_confirmed_at_prompt(&self, context: &Context<'_>) -> bool {
-        match context.prior_consent() {
-            Some(consent) => consent.preview.is_some(),
-            None => {
-                context.console.is_interactive()
-                    && !self.change.yes
-                    && !self.selection.is_plan_only()
-            }
-        }
     }
 }
 

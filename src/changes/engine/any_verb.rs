@@ -16,7 +16,6 @@ use crate::domain::replay::earlier::follower_objection;
 use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, question_unknown_order};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::settings::Settings;
 use crate::store::operator::bulk::MemberClaim;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{AuditedTx, ReadTx};
@@ -92,11 +91,6 @@ pub trait AnyVerb {
         state: &'a PreviewState,
     ) -> LocalBoxFuture<'a, Result<BatchPreview>>;
 
-    /// See [`Verb::with_prompt`].
-    fn with_prompt(&self, _has_prompt: bool, _settings: &Settings) -> Option<Box<dyn AnyVerb>> {
-        None
-    }
-
     /// Locks the claimed rows, plans the batch under those locks and applies it.
     fn change<'a>(
         &'a self,
@@ -126,10 +120,6 @@ impl<V: Verb> AnyVerb for V {
 
     fn supports_concurrency(&self) -> bool {
         Verb::supports_concurrency(self)
-    }
-
-    fn with_prompt(&self, has_prompt: bool, settings: &Settings) -> Option<Box<dyn AnyVerb>> {
-        Verb::with_prompt(self, has_prompt, settings)
     }
 
     fn preview<'a>(

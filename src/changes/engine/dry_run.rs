@@ -76,9 +76,6 @@ impl ChangeRun<'_> {
 
         trial.print_why_only_a_preview(context.console);
         self.print_requirements(context, preview, &trial);
-        if trial.refusal.is_none() {
-            self.describe_other_mode(context, &items, preview).await?;
-        }
         if is_requester {
             context
                 .console

@@ -34,7 +34,6 @@ pub mod items;
 mod listed_bodies;
 pub mod locks;
 pub mod one_step;
-mod other_mode;
 pub mod outcome;
 mod plan;
 mod precedence;

@@ -194,7 +194,7 @@ impl ChangeRun<'_> {
     }
 
     /// Formats a command line of this change with more ids and flags.
-    pub(super) fn format_again(
+    fn format_again(
         &self,
         mut typed: TypedCommand,
         added_ids: &[Uuid],

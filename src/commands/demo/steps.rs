@@ -45,7 +45,7 @@ pub(super) const STEPS: &[TourStep] = &[
         subject: None,
         consent: StepConsent::Asked {
             reason: "the broker is back",
-            flags: "--max-incarnations 3 --max-items 400",
+            flags: "--max-items 400",
         },
     },
     TourStep {

@@ -8,14 +8,13 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
 queries! {
-    // A runbook's step has a parent, and counts only if it had a prompt, which is what includes the
-    // failures of an outage. Nobody decides anything by running a job.
+    // A runbook's step has a parent. It doesn't count, because nobody decides anything by running a
+    // job.
     ANY_DECLINED = ["
         SELECT EXISTS (
             SELECT FROM whizbang_operator.items AS i
             JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
-            WHERE i.dead_letter_id = ANY ($ids) AND i.code = $code
-              AND (o.parent_id IS NULL OR o.parameters -> 'includes_outage' = 'true')
+            WHERE i.dead_letter_id = ANY ($ids) AND i.code = $code AND o.parent_id IS NULL
         )"];
 }
 

@@ -290,7 +290,7 @@ fn the_screens_respect_what_was_decided_before() {
     // The second replay hands two messages to the service, and a hold must not cancel that.
     for selection in ["--group 60eb09a6", "--cause transient"] {
         run(&demo, "demo work").expect_status(0);
-        let replay = format!("replay {selection} --max-incarnations 3 {UNATTENDED}");
+        let replay = format!("replay {selection} {UNATTENDED}");
         run(&demo, &replay).expect_status(3);
     }
     assert_eq!(

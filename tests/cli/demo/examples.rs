@@ -54,10 +54,8 @@ fn every_search_and_filter_matches_something() {
         let tried = command(&args).args(["--dry-run", "-o", "json"]).run();
 
         let summary = &tried.json()["summary"];
-        // Only a prompt includes the messages that have failed again during the outage.
-        let needs_prompt = tried.stderr.contains("--max-incarnations");
         assert!(
-            summary["ready"].as_u64().or(summary["pending"].as_u64()) > Some(0) || needs_prompt,
+            summary["ready"].as_u64().or(summary["pending"].as_u64()) > Some(0),
             "{tried:#?}"
         );
     }

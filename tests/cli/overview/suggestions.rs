@@ -105,7 +105,7 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
 
     run(
         &demo,
-        "replay --cause transient --status undecided --max-incarnations 3 --allow-unknown-order \
+        "replay --cause transient --status undecided --allow-unknown-order \
          --max-items 500 --reason r --yes",
     )
     .expect_status(0);

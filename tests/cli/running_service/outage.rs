@@ -260,10 +260,10 @@ async fn the_screens_describe_only_what_needs_a_decision_and_what_will_change(db
 }
 
 #[suite::test(era(EPlus))]
-async fn an_unattended_replay_needs_the_suggested_limit(db: TestDatabase) {
+async fn an_unattended_replay_includes_an_outage_unless_it_has_a_limit(db: TestDatabase) {
     let mut outage = Outage::begin(&db, 24, 6).await;
 
-    let plain = change(&db, "replay --cause transient")
+    let plain = change(&db, "replay --cause transient --max-incarnations 2")
         .json_output()
         .run()
         .expect_status(6);
@@ -272,7 +272,7 @@ async fn an_unattended_replay_needs_the_suggested_limit(db: TestDatabase) {
 
     let groups = command(&db, "dlq groups").run();
     let replay = groups.next_steps()[0];
-    assert!(replay.ends_with("--max-incarnations 3"), "{replay}");
+    assert!(!replay.contains("--max-incarnations"), "{replay}");
     outage
         .run_beside(change(&db, replay).json_output())
         .await
@@ -286,6 +286,28 @@ async fn an_unattended_replay_needs_the_suggested_limit(db: TestDatabase) {
     assert_ne!(
         change(&db, hold).json_output().run().json()["summary"]["done"],
         0
+    );
+}
+
+#[suite::test(quick, any_era(C, EPlus))]
+async fn a_plan_includes_an_outage_but_not_a_failure_after_its_replay(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let messages = Message::events::<1>();
+    die_twice(&db, &mut worker, &messages, UNREACHABLE).await;
+
+    let plan = command(
+        &db,
+        "replay --cause transient --plan-only --reason r -o ids",
+    )
+    .run();
+    let apply = format!("operation apply {}", plan.stdout.trim());
+    change(&db, &apply).run().expect_status(0);
+    die(&mut worker, &messages, UNREACHABLE).await;
+
+    let again = change(&db, "replay --cause transient").json_output().run();
+    assert_eq!(
+        again.expect_status(6).json()["data"][0]["code"],
+        "died-again"
     );
 }
 
@@ -337,11 +359,6 @@ async fn a_limit_that_was_given_is_exact_at_a_prompt(db: TestDatabase) {
     prompt.send_line("y");
     prompt.finish().expect_status(3);
     assert_eq!(worker.claim(WorkTable::Outbox).await, [once[0].id]);
-
-    // A script that does what this prompt would do needs no higher limit.
-    db.insert(DeadLetter::outbox().needs_decision()).await;
-    let dry_run = command(&db, "replay --all --max-incarnations 2 --dry-run").run_on_terminal();
-    dry_run.assert_stdout_contains("With --allow-unknown-order,");
 }
 
 #[suite::test(era(EPlus))]

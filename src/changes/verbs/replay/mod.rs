@@ -17,5 +17,5 @@ pub use edit::{EditVerb, object_to_uneditable};
 pub use left_behind::warn_about_left_behind;
 pub use options::{DEFAULT_MAX_INCARNATIONS, ReplayOptions};
 pub use order::{StreamOrder, find_earlier_letters};
-pub use preview::{ReplayPreview, harmless_flag, preview_replays};
+pub use preview::{ReplayPreview, preview_replays};
 pub use verb::{ReplayVerb, from_plan};

@@ -54,9 +54,9 @@ pub struct ReplayOptions {
     #[arg(skip)]
     #[serde(default, rename = "found_unasked")]
     pub skip_held: bool,
-    // Includes transient failures that only the service has retried, however often. It is set if
-    // somebody confirms a preview, because a script expects them to be skipped, and only without
-    // `--max-incarnations`, whose number is exact.
+    // Includes transient failures that only the service has retried, however often. It is set only
+    // without `--max-incarnations`, whose number is exact. It is recorded, because a plan from
+    // before 0.11.0 may lack it although it has no such limit.
     #[arg(skip)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub includes_outage: bool,
@@ -68,8 +68,8 @@ pub struct ReplayOptions {
     #[command(flatten)]
     #[serde(skip)]
     pub overrides: ReplayOverrides,
-    /// Skip messages that have failed this many times with the same error [default: 2, but a prompt
-    /// includes the failures of an outage]
+    /// Skip messages that have failed this many times with the same error [default: 2, not
+    /// counting the service's own retries of a transient error]
     #[arg(long, value_name = "N", value_parser = at_least(1_u32))]
     #[serde(serialize_with = "serialize_limit")]
     pub max_incarnations: Option<u32>,
@@ -96,15 +96,10 @@ fn serialize_limit<S: Serializer>(
 }
 
 impl ReplayOptions {
-    /// The options of a replay without flags. `will_prompt` means that somebody confirms it.
-    pub fn plain(will_prompt: bool) -> Self {
-        Self::default().with_prompt(will_prompt)
-    }
-
-    /// The same flags, for a replay that somebody does or doesn't confirm.
-    pub fn with_prompt(self, has_prompt: bool) -> Self {
+    /// Applies the default that the service's own retries of a transient error don't count.
+    pub fn including_outage(self) -> Self {
         Self {
-            includes_outage: has_prompt && self.max_incarnations.is_none(),
+            includes_outage: self.max_incarnations.is_none(),
             ..self
         }
     }
@@ -133,22 +128,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_prompt_without_a_limit_includes_an_outage() {
-        for (max_incarnations, has_prompt, includes_outage) in [
-            (None, true, true),
-            (None, false, false),
-            (Some(2), true, false),
-            (Some(2), false, false),
-        ] {
+    fn only_a_replay_without_a_limit_includes_an_outage() {
+        for (max_incarnations, includes_outage) in [(None, true), (Some(2), false)] {
             let options = ReplayOptions {
                 max_incarnations,
                 ..ReplayOptions::default()
             };
-            let recorded = json!(options.with_prompt(has_prompt));
+            let recorded = json!(options.including_outage());
 
             assert_eq!(recorded["includes_outage"] == true, includes_outage);
             assert_eq!(recorded["max_incarnations"], 2);
         }
+    }
+
+    #[test]
+    fn an_earlier_plan_of_a_script_still_skips_an_outage() {
+        let options = ReplayOptions::from_recorded(&json!({"max_incarnations": 2})).unwrap();
+
+        assert!(!options.includes_outage);
     }
 
     #[test]

@@ -15,7 +15,7 @@ use crate::domain::change::PlannedItem;
 use crate::domain::effect;
 use crate::domain::objection::SuggestedFlags;
 use crate::domain::objection::{Objection, ObjectionCode};
-use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, LikelyLoss, MAX_INCARNATIONS};
+use crate::domain::rerun::LikelyLoss;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -116,16 +116,6 @@ impl ReplayPreview {
     }
 }
 
-/// The flag for transient failures that is safe to add to a suggested replay. A prompt needs none,
-/// because it asks about the messages whose order is unknown.
-pub fn harmless_flag(will_prompt: bool) -> &'static str {
-    if will_prompt {
-        ALLOW_UNKNOWN_ORDER
-    } else {
-        MAX_INCARNATIONS
-    }
-}
-
 /// Previews the replay of each dead letter in its service.
 ///
 /// The dead letters of a service are left out if the role lacks privileges, the schema is too old,
@@ -139,7 +129,7 @@ pub async fn preview_replays(
         ids_by_service.entry(service).or_default().push(*id);
     }
 
-    let options = ReplayOptions::plain(context.console.is_interactive());
+    let options = ReplayOptions::default().including_outage();
     let guards = ConfiguredGuards::new(&context.settings);
     let mut previews = BTreeMap::new();
     for (service, dead_letter_ids) in ids_by_service {

@@ -3,7 +3,6 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::rc::Rc;
 
 use uuid::Uuid;
 
@@ -14,9 +13,9 @@ use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::SourceTable;
 
 /// The dead letters with their tables. A large replay keeps no outcomes, so they are collected
-/// while it is planned. Clones share them.
-#[derive(Clone, Debug, Default)]
-pub struct RetriedAnyway(Rc<RefCell<BTreeMap<Uuid, SourceTable>>>);
+/// while it is planned.
+#[derive(Debug, Default)]
+pub struct RetriedAnyway(RefCell<BTreeMap<Uuid, SourceTable>>);
 
 impl RetriedAnyway {
     /// Takes note of a batch. If an item is planned again, the later plan counts.

@@ -14,7 +14,6 @@ use super::recording::{ReplayEffects, ReplayRecording, record_recovering, settle
 use super::retried_anyway::RetriedAnyway;
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
-use crate::changes::engine::any_verb;
 use crate::changes::engine::{bulk, guards};
 use crate::changes::verbs::dead_letters::save_before_images;
 use crate::changes::{ConfiguredGuards, ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done};
@@ -266,20 +265,6 @@ impl Verb for ReplayVerb {
     fn happens_anyway_at(&self, item: &PlannedItem<ReplayItem>) -> Option<Instant> {
         let letter = &item.facts.as_ref()?.message.choice.chosen.letter;
         letter.automatic_retry_at()
-    }
-
-    fn with_prompt(
-        &self,
-        has_prompt: bool,
-        settings: &Settings,
-    ) -> Option<Box<dyn any_verb::AnyVerb>> {
-        let options = self.options.with_prompt(has_prompt);
-        let mut verb = Self::new(options, settings).ok()?;
-        verb.resent_ids.clone_from(&self.resent_ids);
-        if !has_prompt {
-            verb.retried_anyway = self.retried_anyway.clone();
-        }
-        Some(Box::new(verb))
     }
 
     /// Uses larger chunks if the outbox has no index by stream. Every chunk then scans the outbox,

@@ -42,7 +42,8 @@ impl ReplayReason {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Head {
     Ready,
-    NeedsHarmlessFlag,
+    /// Its order is unknown, and a prompt would ask about that.
+    NeedsAnswer,
     AtRisk,
 }
 
@@ -52,7 +53,6 @@ pub(super) struct ReplaySituation {
     pub best_head: Option<Head>,
     /// Whether only some of the dead letters were previewed.
     pub is_sample: bool,
-    pub will_prompt: bool,
     /// Whether a replay would only repeat a question that someone has answered with no.
     pub was_declined: bool,
 }
@@ -77,10 +77,8 @@ pub(super) fn choose_replay(situation: ReplaySituation) -> ReplayStep {
         _ if situation.is_sample => ReplayStep::Replay,
         None => ReplayStep::ExplainSkips,
         Some(Head::AtRisk) => ReplayStep::AcceptRisks,
-        Some(Head::NeedsHarmlessFlag) if is_transient && situation.will_prompt => {
-            ReplayStep::AskAboutOrder
-        }
-        Some(Head::NeedsHarmlessFlag | Head::Ready) => ReplayStep::Replay,
+        Some(Head::NeedsAnswer) if is_transient => ReplayStep::AskAboutOrder,
+        Some(Head::NeedsAnswer | Head::Ready) => ReplayStep::Replay,
     }
 }
 
@@ -236,21 +234,19 @@ mod tests {
         use ReplayStep::{AcceptRisks, AskAboutOrder, ExplainSkips, ListTypes, Replay};
         let transient = ReplayReason::Transient;
         let trial = ReplayReason::Trial;
-        let doubtful = Some(Head::NeedsHarmlessFlag);
+        let doubtful = Some(Head::NeedsAnswer);
 
-        for (reason, best_head, will_prompt, expected) in [
-            (transient, Some(Head::Ready), true, Replay),
-            (transient, doubtful, true, AskAboutOrder),
-            (transient, doubtful, false, Replay),
-            (trial, doubtful, true, Replay),
-            (trial, Some(Head::AtRisk), false, AcceptRisks),
-            (transient, None, true, ExplainSkips),
+        for (reason, best_head, expected) in [
+            (transient, Some(Head::Ready), Replay),
+            (transient, doubtful, AskAboutOrder),
+            (trial, doubtful, Replay),
+            (trial, Some(Head::AtRisk), AcceptRisks),
+            (transient, None, ExplainSkips),
         ] {
             let mut situation = ReplaySituation {
                 reason,
                 best_head,
                 is_sample: false,
-                will_prompt,
                 was_declined: false,
             };
             assert_eq!(choose_replay(situation), expected, "{situation:?}");

@@ -15,10 +15,10 @@ use super::choice::{
 use crate::base::ids::IdSpace;
 use crate::changes::consent::requirements::MAX_UNATTENDED_ITEMS;
 use crate::changes::engine::bulk::pace::{MAX_REPLAY_WITHOUT_CANARY, SUGGESTED_CANARY};
-use crate::changes::verbs::replay::{ReplayPreview, harmless_flag, preview_replays};
+use crate::changes::verbs::replay::{ReplayPreview, preview_replays};
 use crate::domain::judgement::ErrorCause;
 use crate::domain::objection::SuggestedFlags;
-use crate::domain::rerun::MAX_INCARNATIONS;
+use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
 use crate::domain::status_filter::StatusFilter;
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
@@ -309,7 +309,6 @@ impl<'a> GroupAdvisor<'a> {
         };
         let member_count: i64 = groups.iter().map(|group| group.count).sum();
 
-        let will_prompt = context.console.is_interactive();
         let limits = self.limits(context, reason, count);
         let replayed = if self.table.omits_promoted {
             selection
@@ -318,13 +317,17 @@ impl<'a> GroupAdvisor<'a> {
         } else {
             selection.clone()
         };
-        let safe = needing_at_most(&previews, &[harmless_flag(will_prompt)]);
+        // A prompt asks about the messages whose order is unknown.
+        let asked = context
+            .console
+            .is_interactive()
+            .then_some(ALLOW_UNKNOWN_ORDER);
+        let safe = needing_at_most(&previews, asked.as_slice());
         let at_risk = needing_at_most(&previews, reason.acceptable_flags());
         let situation = ReplaySituation {
             reason,
             best_head: find_best_head(&safe, &at_risk),
             is_sample: member_count.unsigned_abs() > MAX_NEWEST_IDS as u64,
-            will_prompt,
             was_declined: was_declined(context, &self.service, &previews).await,
         };
 
@@ -352,13 +355,8 @@ impl<'a> GroupAdvisor<'a> {
             }
             ReplayStep::Replay => {
                 let purpose = reason.purpose(count == 1 && self.table.is_count_exact);
-                let flags = if will_prompt {
-                    limits
-                } else {
-                    all_flags(&safe).as_suffix() + &limits
-                };
                 ReplayAdvice {
-                    step: Some((command!("replay{replayed}{flags}"), purpose.to_owned())),
+                    step: Some((command!("replay{replayed}{limits}"), purpose.to_owned())),
                     is_exhausted: false,
                 }
             }
@@ -544,7 +542,7 @@ fn find_best_head(safe: &[Replayable<'_>], at_risk: &[Replayable<'_>]) -> Option
     if safe.iter().any(|it| is_head(it) && it.1.is_empty()) {
         Some(Head::Ready)
     } else if safe.iter().any(is_head) {
-        Some(Head::NeedsHarmlessFlag)
+        Some(Head::NeedsAnswer)
     } else {
         at_risk.iter().any(is_head).then_some(Head::AtRisk)
     }

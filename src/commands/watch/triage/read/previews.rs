@@ -97,8 +97,10 @@ pub async fn for_dead_letters(
     letters: &[&ListedLetter],
     total: u64,
 ) -> Result<KeyPreviews> {
-    let will_prompt = true;
-    let replay = ReplayVerb::new(ReplayOptions::plain(will_prompt), &context.settings)?;
+    let replay = ReplayVerb::new(
+        ReplayOptions::default().including_outage(),
+        &context.settings,
+    )?;
     let hold = HoldVerb::indefinite(NoteAuthor::with_reason(context)?);
     let give_up = GiveUpVerb {
         skips_handed_over: false,
