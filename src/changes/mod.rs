@@ -17,7 +17,7 @@ use uuid::Uuid;
 pub use self::batch::ItemBatch;
 pub use self::consent::requirements::{check_expected, warn_about_unused_flags};
 pub use self::engine::exclusions::check_exclusions_of_list;
-pub use self::engine::guards::{ConfiguredGuards, RunnableMessage};
+pub use self::engine::guards::{ConfiguredGuards, Release, RunnableMessage};
 pub use self::engine::locks::{Locks, OnLocked};
 pub use self::engine::one_step::{OneStepChange, PromptPolicy};
 pub use self::engine::outcome::{HANDED_OVER, done, moved, not_done};
@@ -27,6 +27,7 @@ use self::engine::{any_verb, bulk, items};
 pub use self::report::closing::print_follow_up;
 use crate::base::instant::Instant;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::postponement::Postponement;
 use crate::domain::saga::closed::MessageStop;
 use crate::error::Result;
 use crate::flags::reason::{ActionReason, ChangeArgs};
@@ -71,10 +72,16 @@ pub trait Verb {
         batch: ItemBatch<'_, Self::Prefetched>,
     ) -> Result<Vec<PlannedItem<Self::Facts>>>;
 
-    /// The message that will run if the item is changed, and that wouldn't run otherwise. The
+    /// The message that will run if the item is changed, or will run sooner. The
     /// engine applies its [guards](engine::guards) to it.
     fn makes_runnable<'i>(&self, item: &'i PlannedItem<Self::Facts>)
     -> Option<RunnableMessage<'i>>;
+
+    /// The holds, parks and other postponements that changing the item ends or shortens. The engine
+    /// decides whether this operator may do that.
+    fn ended_postponements(&self, _item: &PlannedItem<Self::Facts>) -> Vec<Postponement> {
+        Vec::new()
+    }
 
     /// How the change keeps its messages from running, if that matters to their sagas.
     fn stops_messages(&self) -> Option<MessageStop> {

@@ -3,12 +3,13 @@
 use clap::Args;
 use serde_json::{Map, Value, json};
 
-use crate::changes::consent::others;
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::{self, SelectedItems, Verb};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::failure_reason::FailureReason;
+use crate::domain::postponement::ChangeEffect;
 use crate::domain::redact::command_line::redact_argv;
+use crate::domain::stop::{INCLUDES_OTHERS, Releaser};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::{Error, Result};
 use crate::flags::filters::{DeadLetterFilterArgs, MessageFilterArgs, WorkFilterArgs};
@@ -141,21 +142,33 @@ pub fn check_id_arguments(context: &Context<'_>, ids: &[String]) -> Result<()> {
     Ok(())
 }
 
-#[derive(Args, Clone, Copy, Debug)]
+#[derive(Args, Clone, Copy, Debug, Default)]
 pub struct PostponedArgs {
-    /// Also select messages that someone else or the application has postponed
+    /// Include messages that someone else or the application has postponed
     #[arg(long, help_heading = "Filter")]
-    include_postponed: bool,
+    pub include_postponed: bool,
 }
 
 impl PostponedArgs {
-    /// Tells a filter whose postponements it may change: the operator's own, or everyone's.
+    pub fn to_releaser(self, context: &Context<'_>) -> Result<Releaser> {
+        Ok(Releaser {
+            operator: context.operator()?,
+            includes_others: self.include_postponed,
+        })
+    }
+
+    /// Tells a selection whose postponements it may end: the operator's own, or everyone's.
     pub fn apply_to(self, context: &Context<'_>, items: &mut SelectedItems) -> Result<()> {
+        if self.include_postponed {
+            items.selection[INCLUDES_OTHERS] = true.into();
+        }
         if let Some(spared) = items.members.spared_mut() {
             spared.operator = context.operator()?;
             if self.include_postponed {
-                spared.effect = None;
-                items.selection["include_postponed"] = true.into();
+                spared.effect = spared
+                    .effect
+                    .take()
+                    .and_then(ChangeEffect::including_postponed);
             }
         }
         Ok(())
@@ -174,7 +187,7 @@ pub struct SelectionArgs<F: ItemFilter> {
     #[arg(long, help_heading = "Filter")]
     all: bool,
     #[command(flatten)]
-    postponed: PostponedArgs,
+    pub postponed: PostponedArgs,
     #[command(flatten)]
     pub bulk: BulkArgs,
 }
@@ -186,11 +199,6 @@ impl<F: ItemFilter> SelectionArgs<F> {
             [table] => Some(table),
             _ => None,
         }
-    }
-
-    /// Whether the selection is a filter without `--include-postponed`.
-    pub fn respects_postponements(&self) -> bool {
-        self.ids.is_empty() && !self.postponed.include_postponed
     }
 
     /// Makes the change hold all selected dead letters first, so that the service can't recover
@@ -207,9 +215,7 @@ impl<F: ItemFilter> SelectionArgs<F> {
         change_args: &ChangeArgs,
     ) -> Result<Conclusion> {
         let bulk = self.bulk.clone();
-        let mut items = self.resolve(context, verb)?;
-        let will_prompt = !change_args.yes && !change_args.dry_run && !bulk.plan_only;
-        others::ask_before_release(context, verb.action(), &mut items.members, will_prompt).await?;
+        let items = self.resolve(context, verb)?;
         changes::run(context, verb, &items, change_args, &bulk).await
     }
 
@@ -273,19 +279,16 @@ impl<F: ItemFilter> SelectionArgs<F> {
         }
 
         let (ids, listed_bodies) = IdArgs { ids }.read_with_bodies(context.console)?;
-        Ok(SelectedItems {
+        let mut items = SelectedItems {
             listed_bodies,
             ..SelectedItems::from_ids(ids)
-        })
+        };
+        postponed.apply_to(context, &mut items)?;
+        Ok(items)
     }
 }
 
 impl SelectionArgs<DeadLetterFilterArgs> {
-    /// Whether the selection is a filter without `--status`.
-    pub fn is_filter_without_status(&self) -> bool {
-        self.ids.is_empty() && !self.filter.conditions_by_flag().contains_key("status")
-    }
-
     /// The filter for a suggested command, unless the selection is by ids.
     pub fn suggested_filter(&self) -> Option<SuggestedFilter> {
         self.ids.is_empty().then(|| self.filter.to_suggestion())

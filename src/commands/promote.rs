@@ -56,8 +56,7 @@ pub struct PromoteArgs {
     /// Give up on the messages so they are never retried, instead of holding them for a decision
     #[arg(long, conflicts_with = "let_service_recover")]
     give_up: bool,
-    /// Let the service requeue the messages automatically; they return to the end of their streams
-    /// in no particular order, and versions before Whizbang 0.2626 also drop columns
+    /// Let the service requeue the messages automatically, at the end of their streams
     #[arg(long)]
     let_service_recover: bool,
     /// Also move later messages in their streams, except those that others have postponed
@@ -168,29 +167,14 @@ impl PromoteArgs {
 
 /// Names the next step if the operation has promoted damaged messages.
 async fn suggest_repair(context: &mut Context<'_>, operation: Uuid) -> Result<()> {
-    let operator = context.operator()?;
-    let read = async |tx: &mut ReadTx<'_>| {
-        if !damage::has_changed_damaged_rows(tx, operation).await? {
-            return Ok(None);
-        }
-        damage::is_replay_harmless(tx, &operator).await.map(Some)
-    };
-    let Some(is_harmless) = context.store.read(read).await? else {
-        return Ok(());
-    };
-
-    let console = &mut *context.console;
-    if is_harmless {
+    let read = async |tx: &mut ReadTx<'_>| damage::has_changed_damaged_rows(tx, operation).await;
+    if context.store.read(read).await? {
         let purpose = "finish the repair now, even if the broker is still down";
+        let console = &mut *context.console;
         console.suggest_first(NextStep::new(&command!("{REPLAY_DAMAGED}"), purpose));
         console.note(&format!(
             "If the replay asks about order, answer \"all\", unless it lists messages from before the \
              outage. The manual's page {REPAIR_PAGE} has all the steps."
-        ));
-    } else {
-        console.warn(&format!(
-            "a replay has to finish the repair now, but must leave out what others have held or \
-             promoted. The manual's page {REPAIR_PAGE} has the steps."
         ));
     }
     Ok(())

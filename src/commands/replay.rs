@@ -53,7 +53,6 @@ impl ReplayArgs {
 
         let options = ReplayOptions {
             table: self.selection.table(),
-            skip_held: self.selection.is_filter_without_status(),
             is_one_per_second: self.is_one_per_second(),
             ..self.options.including_outage()
         };

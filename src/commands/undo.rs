@@ -8,25 +8,26 @@ use super::operation::describe::OperationFacts;
 use super::operation::show::fetch_operation;
 use crate::base::ids::IdSpace;
 use crate::base::ids::parse_uuid;
-use crate::base::text::counted;
-use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::ConfiguredGuards;
+use crate::changes::engine::bulk::{BulkArgs, DEFAULT_CHUNK_SIZE};
 use crate::changes::engine::declined::HOLD_KEY;
+use crate::changes::engine::preview::Preview;
+use crate::changes::selection::PostponedArgs;
 use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::undo::{UndoSettings, UndoVerb, check_undoable};
 use crate::changes::{self, SelectedItems};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::change::ItemOutcome;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::runbook::worst_exit_status;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::output::format::NextStep;
-use crate::output::terminal::Console;
-use crate::session::context::{ChangeRoute, Context};
+use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::bulk::{self, MemberSelection, OperationProgress};
-use crate::store::operator::undo::find_last_change;
+use crate::store::operator::undo::{fetch_all_done_items, find_last_change};
 
 // Shared with `operation undo`, where the id is required.
 #[derive(Args, Clone, Debug)]
@@ -51,6 +52,8 @@ pub struct UndoArgs {
     break_at_most_once: bool,
     #[command(flatten)]
     rerun: RerunGuard,
+    #[command(flatten)]
+    postponed: PostponedArgs,
     #[command(flatten)]
     obsolete: ObsoleteUndoArgs,
     #[command(flatten)]
@@ -92,28 +95,18 @@ impl UndoArgs {
         };
         let id = target.id;
 
-        let (verb, items) = self
-            .prepare(id, &operation)
-            .map_err(|error| match self.id {
-                Some(_) => error,
-                None => error.hint(format!(
-                    "to undo an earlier change, pass its id from {}",
-                    command!("audit list")
-                )),
-            })?;
+        let (verb, items) =
+            self.prepare(context, id, &operation)
+                .map_err(|error| match self.id {
+                    Some(_) => error,
+                    None => error.hint(format!(
+                        "to undo an earlier change, pass its id from {}",
+                        command!("audit list")
+                    )),
+                })?;
         self.announce(context, target, &operation)?;
 
         context.store.narrow_to_service(&operation.service)?;
-        let hold = operation.selection[HOLD_KEY].as_str();
-        let hold = hold.and_then(|id| id.parse::<Uuid>().ok());
-        if let Some(hold) = hold {
-            context.console.abbreviate(IdSpace::Operations, [hold]);
-            context.console.note(&format!(
-                "This also undoes operation {hold}, which held the skipped dead letters. The \
-                 service will then retry them, possibly out of order."
-            ));
-        }
-
         let mut conclusion = changes::run(context, &verb, &items, &self.change, &self.bulk).await?;
         if let Some(previewed) = &mut conclusion.preview_counts {
             previewed.last_change = self.id.is_none().then_some(id);
@@ -130,22 +123,14 @@ impl UndoArgs {
             context.console.suggest_first(step);
         }
 
-        if !self.change.dry_run
-            && let Some(hold) = hold
-        {
-            let is_undone = matches!(conclusion.status, ExitStatus::Ok | ExitStatus::Partial)
-                && !self.bulk.plan_only;
-            let undo = command!("undo {hold}");
-            if is_undone && matches!(context.route, ChangeRoute::Direct) {
-                let status = self.undo_hold(context, hold).await.map_err(|error| {
-                    error.hint(format!("only the hold is left to undo; run {undo}"))
-                })?;
-                conclusion.status = worst_exit_status([conclusion.status, status]);
-            } else {
-                context.console.note(&format!(
-                    "The skipped dead letters are still on hold. To release them, run {undo}."
-                ));
-            }
+        // Releasing these would take the risk that the operator has declined.
+        let hold = operation.selection[HOLD_KEY].as_str();
+        if let Some(hold) = hold.and_then(|id| id.parse::<Uuid>().ok()) {
+            context.console.abbreviate(IdSpace::Operations, [hold]);
+            context.console.note(&format!(
+                "The dead letters that were skipped and held stay on hold. To release them, run {}.",
+                command!("undo {hold}")
+            ));
         }
         Ok(conclusion)
     }
@@ -153,58 +138,31 @@ impl UndoArgs {
     /// Fails if the operation can't be undone.
     fn prepare(
         &self,
+        context: &Context<'_>,
         id: Uuid,
         operation: &OperationProgress,
     ) -> Result<(UndoVerb, SelectedItems)> {
         let (method, action) = check_undoable(id, operation)?;
-        let verb = UndoVerb::new(UndoSettings {
-            operation: id,
-            action,
-            method,
-            reset_attempts: self.reset_attempts,
-            max_attempts: self.max_attempts,
-            break_at_most_once: self.break_at_most_once,
-            rerun: self.rerun,
-            checks_earlier_letters: true,
-        });
+        let verb = UndoVerb::new(
+            UndoSettings {
+                operation: id,
+                action,
+                method,
+                reset_attempts: self.reset_attempts,
+                max_attempts: self.max_attempts,
+                break_at_most_once: self.break_at_most_once,
+                rerun: self.rerun,
+                is_release_of_repair: false,
+            },
+            context,
+        )?;
         let members = MemberSelection::DoneBy {
             operation: id,
             by_message: method.is_keyed_by_message(),
         };
-        Ok((verb, SelectedItems::new(members, json!({"operation": id}))))
-    }
-
-    /// Undoes the hold that went with a change. It prints only a summary, because a script expects
-    /// one report from a command.
-    async fn undo_hold(&self, context: &mut Context<'_>, hold: Uuid) -> Result<ExitStatus> {
-        let operation = fetch_operation(context, hold).await?;
-        let (verb, items) = self.prepare(hold, &operation)?;
-        let flags = ChangeArgs {
-            yes: true,
-            expect: None,
-            ..self.change.clone()
-        };
-        let bulk = BulkArgs {
-            max_items: Some(operation.tally().done),
-            ..BulkArgs::default()
-        };
-
-        let silent = Console::recording(context.console.layout().clone(), Vec::new());
-        let console = std::mem::replace(context.console, silent);
-        let result = changes::run(context, &verb, &items, &flags, &bulk).await;
-        *context.console = console;
-
-        if result?.status == ExitStatus::Ok {
-            let letters = counted(operation.tally().done, "dead letter", "dead letters");
-            context.console.note(&format!("Took {letters} off hold."));
-            return Ok(ExitStatus::Ok);
-        }
-
-        context.console.warn(&format!(
-            "not all of the hold could be undone; {} says why",
-            command!("undo {hold} --dry-run")
-        ));
-        Ok(ExitStatus::Partial)
+        let mut items = SelectedItems::new(members, json!({"operation": id}));
+        self.postponed.apply_to(context, &mut items)?;
+        Ok((verb, items))
     }
 
     /// Prints which change is about to be undone.
@@ -251,6 +209,38 @@ fn describe(operation: &OperationProgress, context: &Context<'_>) -> String {
     format!("in which {event} (\"{}\")", operation.reason)
 }
 
+/// Whether another undo of the operation would change anything, with the right flags.
+async fn could_undo_more(
+    context: &mut Context<'_>,
+    id: Uuid,
+    operation: &OperationProgress,
+) -> Result<bool> {
+    let Some(settings) = operation
+        .action
+        .known()
+        .and_then(|action| UndoSettings::new(id, action))
+    else {
+        return Ok(false);
+    };
+    let verb = UndoVerb::new(settings, context)?;
+    let guards = ConfiguredGuards::new(&context.settings, context.operator()?);
+
+    let read = async |tx: &mut ReadTx<'_>| {
+        let mut items = fetch_all_done_items(tx, id).await?;
+        items.retain(|item| !item.is_undone);
+        let ids = Vec::from_iter(items.iter().filter_map(|item| settings.method.id_of(item)));
+        for ids in ids.chunks(DEFAULT_CHUNK_SIZE as usize) {
+            let preview = Preview::for_prompt(tx, &verb, ids, &guards).await?;
+            let has_flags = |item: &ItemOutcome| item.objections.iter().all(|it| it.flag.is_some());
+            if preview.items.iter().any(has_flags) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    };
+    context.store.read(read).await
+}
+
 /// Finds the current actor's last change. Fails if a job made it, because then the person probably
 /// has another in mind.
 async fn find_own_last_change(
@@ -271,6 +261,14 @@ async fn find_own_last_change(
     };
     let (last, change) = find(context, true).await?;
     context.update_layout();
+
+    if let Some(id) = last.partly_undone {
+        let operation = fetch_operation(context, id).await?;
+        if could_undo_more(context, id, &operation).await? {
+            let is_older = false;
+            return Ok((UndoTarget { id, is_older }, operation));
+        }
+    }
 
     if let (Some(job), Some((step, operation))) = (&last.job, &change) {
         let (_, own) = find(context, false).await?;

@@ -39,7 +39,7 @@ impl UnparkArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let guards = self.guards.with_table(self.selection.table());
         let verb = UnparkVerb::new(
-            context.operator()?,
+            self.selection.postponed.to_releaser(context)?,
             self.cap,
             self.retention,
             guards.with_rerun(self.rerun),

@@ -135,6 +135,18 @@ pub struct ScheduleRecord {
     pub scheduled_for_before: Option<Instant>,
     pub at_cap_before: bool,
     pub at_most_once: bool,
+    /// The parks that an unpark has ended, if someone else's keeps the row waiting.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ended_parks: Vec<Uuid>,
+}
+
+/// Another dead letter of an item's message, in the columns that a decision changes.
+#[derive(Serialize)]
+pub struct OlderLetter {
+    pub dead_letter_id: Uuid,
+    pub before: Value,
+    /// An undo compares this.
+    pub left: Value,
 }
 
 /// A step of a runbook that has run.
@@ -210,8 +222,12 @@ pub struct SharedFields<'a> {
     /// How many messages of the item's stream returned.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub followers_returned: Option<u64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub covered: Option<RecordedPostponement<'a>>,
+    /// The postponements that remain below a dead letter's last one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub covered: Vec<RecordedPostponement<'a>>,
+    /// The message's older dead letters, to which the decision applied too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub older: Vec<OlderLetter>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restored: Option<RecordedPostponement<'a>>,
 }

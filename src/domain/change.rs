@@ -146,6 +146,11 @@ impl ChangeAction {
         }
     }
 
+    /// Whether any of its changes needs the guards for a message that will run.
+    pub const fn can_let_messages_run(self) -> bool {
+        !matches!(self.effect(), MessageEffect::Nothing)
+    }
+
     /// Whether it makes its own messages run, so that there are outcomes to watch.
     pub const fn runs_messages(self) -> bool {
         use MessageEffect::{MakesDue, Requeues, Resumes};
@@ -157,12 +162,6 @@ impl ChangeAction {
     pub const fn revives_dead_letters(self) -> bool {
         use MessageEffect::{HandsToService, Requeues};
         matches!(self.effect(), Requeues | HandsToService)
-    }
-
-    /// Whether it refuses a message of unknown order even without a prompt, and so has the flag
-    /// that allows one. The other actions only warn a script.
-    pub const fn refuses_unknown_order(self) -> bool {
-        matches!(self, Self::Replay | Self::Edit)
     }
 
     /// Whether `undo` can reverse the action. Purged rows are brought back with `restore` instead,

@@ -60,6 +60,7 @@ pub mod sort_order;
 pub mod standby;
 pub mod status;
 pub mod status_filter;
+pub mod stop;
 pub mod stream_hold;
 pub mod tables;
 pub mod text_search;

@@ -4,6 +4,8 @@
 //! A filter leaves such rows out. They accumulate over time, so a recurring job would otherwise
 //! reach its limits, or fail because it changed nothing.
 
+use std::collections::BTreeSet;
+
 use super::postponement::{INCLUDE_POSTPONED, PostponedMatches};
 use super::status::RecoveryStatus;
 use super::status_filter::StatusFilter;
@@ -26,13 +28,12 @@ pub enum NoOp {
     Requeued,
     /// The service has been asked to requeue its message, and has yet to do so.
     HandedOver,
-    /// An operator has put it on hold. A promoted one is held too, but only until its replay.
-    OnHold,
-    /// Held until an operator decides, and not merely promoted or reserved for an operation.
+    /// This operator has put it on hold.
     HeldByOperator,
-    /// An operator has held it until the next deploy.
+    /// This operator has held it until the next deploy.
     HeldUntilDeploy,
     NotHeld,
+    /// This operator has parked it indefinitely.
     Parked,
     NotParked,
     NotLeased,
@@ -90,7 +91,6 @@ impl NoOp {
             Self::Requeued => "already requeued",
             Self::HandedOver => "already handed to the service",
             Self::HeldByOperator | Self::HeldUntilDeploy => "already on hold",
-            Self::OnHold => "on hold",
             Self::NotHeld => "not held",
             Self::Parked => "already parked",
             Self::NotParked => "not parked",
@@ -107,7 +107,7 @@ const MAX_NAMED_POSTPONERS: usize = 3;
 #[derive(Clone, Debug, Default)]
 pub struct NoOpCounts {
     pub by_state: Vec<(NoOp, u64)>,
-    /// Those that someone else has postponed, the largest group first.
+    /// Those that someone has postponed, the largest group first.
     pub postponed: Vec<PostponedMatches>,
     /// Whether they are the followers of promoted messages.
     pub are_followers: bool,
@@ -120,6 +120,11 @@ impl NoOpCounts {
 
     pub fn postponed_count(&self) -> u64 {
         self.postponed.iter().map(|group| group.count).sum()
+    }
+
+    /// Whether any are left out because a person has held, parked or promoted them.
+    pub fn has_stops(&self) -> bool {
+        self.postponed.iter().any(|group| group.kind.is_stop())
     }
 
     pub fn count(&self, wanted: NoOp) -> u64 {
@@ -151,7 +156,6 @@ impl NoOpCounts {
         match self.by_state[..] {
             [] => None,
             [(NoOp::GivenUp, _)] => Some(format!("{sentence} See --override-disposition.")),
-            [(NoOp::OnHold, _)] => Some(format!("{sentence} See --status on-hold.")),
             [(NoOp::NotAttempted, _)] => Some(format!("{sentence} See --min-attempts 0.")),
             _ => Some(sentence),
         }
@@ -173,19 +177,26 @@ impl NoOpCounts {
             } else {
                 group.count.to_string()
             };
-            let who = group.postponer_name();
-            let how = group.kind.participle();
-            parts.push(format!("{matches} that {who} has {how}"));
+            parts.push(format!("{matches} that {}", group.describe()));
             unnamed_count -= group.count;
         }
         if unnamed_count > 0 {
             parts.push(format!("{unnamed_count} that others have postponed"));
         }
 
+        let flags = self.postponed.iter().map(|group| {
+            if self.are_followers {
+                INCLUDE_POSTPONED
+            } else {
+                group.kind.selecting_flag()
+            }
+        });
+        let flags = Vec::from_iter(BTreeSet::from_iter(flags));
         (!parts.is_empty()).then(|| {
             format!(
-                "Leaving out {}.{consequence} See {INCLUDE_POSTPONED}.",
-                list_in_prose(&parts)
+                "Leaving out {}.{consequence} See {}.",
+                list_in_prose(&parts),
+                list_in_prose(&flags)
             )
         })
     }

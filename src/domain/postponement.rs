@@ -3,7 +3,7 @@
 //! Stream holds, leases and followers that are set aside are mechanisms, not postponements. The SQL
 //! macros in `postponements.sql` recognize the kinds, so that filters can select by them.
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Deserializer};
 use strum::VariantArray;
 
 use super::backoff::MAX_RETRY_WAIT;
@@ -14,7 +14,7 @@ use super::work_row::WorkRow;
 use crate::base::instant::Instant;
 use crate::base::time_bound::TimeBound;
 
-/// The flag that makes a filter select what others have postponed.
+/// The flag that lets a change end what others have postponed.
 pub const INCLUDE_POSTPONED: &str = "--include-postponed";
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -32,15 +32,14 @@ pub struct Postponement {
 }
 
 /// The person or job that runs a command, and may change its own postponements.
-#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[derive(Clone, Debug, Default)]
 pub struct Operator {
     pub name: String,
     pub role: OperatorRole,
 }
 
 /// The database role that an operator's own decisions have.
-#[derive(Clone, Debug, Default, Deserialize, Serialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Clone, Debug, Default)]
 pub enum OperatorRole {
     /// The operator has chosen a name, so that is enough.
     #[default]
@@ -60,22 +59,28 @@ impl Operator {
         }
     }
 
-    /// The same operator, in a form that another session can use.
+    /// The operator on whose behalf this one applies a plan that `name` has stored as `role`.
     #[must_use]
-    pub fn for_any_session(self, session_role: &str) -> Self {
-        let role = self.required_role(session_role).map(str::to_owned);
-        Self {
-            role: role.map_or(OperatorRole::Any, OperatorRole::Named),
-            ..self
+    pub fn for_plan_of(self, name: &str, role: &str) -> Self {
+        match self.role {
+            OperatorRole::Any if self.name == name => self,
+            _ => Self {
+                name: name.to_owned(),
+                role: OperatorRole::Named(role.to_owned()),
+            },
         }
     }
 
     /// Whether the postponement is the operator's own. The SQL macro `is_own` has the same rule.
     pub fn has_made(&self, postponement: &Postponement, session_role: &str) -> bool {
-        let required = self.required_role(session_role);
-        let roles = required.zip(postponement.role.as_deref());
-        postponement.actor.as_ref() == Some(&self.name)
-            && roles.is_none_or(|(required, recorded)| required == recorded)
+        let actor = postponement.actor.as_deref();
+        actor.is_some_and(|actor| self.is(actor, postponement.role.as_deref(), session_role))
+    }
+
+    /// Whether a recorded actor and role are this operator's.
+    pub fn is(&self, actor: &str, role: Option<&str>, session_role: &str) -> bool {
+        let roles = self.required_role(session_role).zip(role);
+        actor == self.name && roles.is_none_or(|(required, recorded)| required == recorded)
     }
 
     /// Returns the postponement unless it is the operator's own. Adds the role if the names are the
@@ -163,27 +168,30 @@ pub enum ChangeEffect {
     Override,
     /// It lets a work row run at this time, which may be sooner.
     RunAt(TimeBound),
+    /// It holds a dead letter until the next deploy, which is less than any other hold does.
+    HoldUntilDeploy,
     Replay,
-    /// It ends a park or a hold. Since that is its purpose, it respects those of others only if the
-    /// operator says so at a prompt.
-    Release,
+    /// A replay with `--include-postponed`, which takes holds only if `--status` names them.
+    ReplayPostponed,
 }
 
 impl ChangeEffect {
-    /// The kinds of postponement that the change leaves alone, unless they are the operator's own.
-    pub fn spared_kinds(&self) -> impl Iterator<Item = PostponementKind> {
-        let kinds = PostponementKind::VARIANTS.iter().copied();
-        kinds.filter(|kind| self.spares(*kind))
+    /// What remains to be spared with `--include-postponed`.
+    pub fn including_postponed(self) -> Option<Self> {
+        matches!(self, Self::Replay).then_some(Self::ReplayPostponed)
     }
 
-    fn spares(&self, kind: PostponementKind) -> bool {
-        match (kind.postponer(), self) {
-            // An unparked message returns to the application's time.
-            (Postponer::Service | Postponer::CircuitBreaker, _)
-            | (Postponer::Application, Self::Release) => false,
-            (Postponer::Person, Self::Replay) => !kind.awaits_replay(),
-            (Postponer::Application | Postponer::Person | Postponer::Repair, _) => true,
-        }
+    /// The kinds of postponement that a filter leaves alone.
+    pub fn spared_kinds(&self) -> impl Iterator<Item = PostponementKind> {
+        let kinds = PostponementKind::VARIANTS.iter().copied();
+        kinds.filter(move |kind| match self {
+            Self::ReplayPostponed => kind.is_lasting_hold(),
+            Self::HoldUntilDeploy if *kind == PostponementKind::HeldUntilDeploy => false,
+            _ => !matches!(
+                kind.postponer(),
+                Postponer::Service | Postponer::CircuitBreaker
+            ),
+        })
     }
 }
 
@@ -209,12 +217,30 @@ impl PostponementKind {
         }
     }
 
-    /// Whether a dead letter is held only so that it can be replayed, by anyone.
+    /// Whether it is a person's hold, park or promotion.
+    pub fn is_stop(self) -> bool {
+        matches!(
+            self,
+            Self::Parked | Self::Held | Self::HeldUntilDeploy | Self::Promoted
+        )
+    }
+
+    /// The flag with which a filter selects it.
+    pub fn selecting_flag(self) -> &'static str {
+        match self {
+            Self::Promoted => "--status promoted",
+            Self::HeldUntilDeploy => "--status held-until-deploy",
+            Self::Held | Self::Imported | Self::Reserved => "--status on-hold",
+            _ => INCLUDE_POSTPONED,
+        }
+    }
+
+    /// Whether a dead letter is held only so that it can be replayed.
     pub fn awaits_replay(self) -> bool {
         self.ending() == Ending::Replay
     }
 
-    /// Whether a replay by filter leaves a dead letter out by default, even for its holder.
+    /// Whether a dead letter is held until someone ends that hold.
     pub fn is_lasting_hold(self) -> bool {
         self.ending() == Ending::Unhold
     }
@@ -224,7 +250,7 @@ impl PostponementKind {
     pub fn restorable_action(self) -> Option<ChangeAction> {
         match self {
             Self::Promoted => Some(ChangeAction::Promote),
-            Self::HeldUntilDeploy => Some(ChangeAction::Hold),
+            Self::Held | Self::HeldUntilDeploy => Some(ChangeAction::Hold),
             Self::Rescheduled => Some(ChangeAction::RetryByService),
             _ => None,
         }
@@ -308,15 +334,27 @@ impl Postponement {
         }
     }
 
-    /// The line that this decision has in the notes of a dead letter, if a hold can cover it.
-    pub fn to_note_line(&self) -> Option<String> {
+    /// The line that this decision has in the notes of a dead letter, if a hold can cover it. One
+    /// that was made with SQL had none, and gets one that is dated `now`.
+    pub fn to_note_line(&self, now: Instant) -> Option<String> {
         Some(format!(
             "{} {}: {}: {}",
-            self.decided_at?.rfc3339_seconds(),
-            self.actor.as_ref()?,
+            self.decided_at.unwrap_or(now).rfc3339_seconds(),
+            self.actor.as_deref().unwrap_or("someone"),
             self.kind.restorable_action()?.name(),
-            self.reason.as_ref()?
+            self.reason.as_deref().unwrap_or("no reason was recorded")
         ))
+    }
+
+    /// Says how, by whom and why, as in `parked by maria ("wrong customer")`.
+    pub fn describe_decision(&self) -> String {
+        let how = self.kind.participle();
+        match (&self.actor, &self.reason) {
+            (Some(who), Some(why)) => format!("{how} by {who} (\"{why}\")"),
+            (Some(who), None) => format!("{how} by {who}"),
+            (None, Some(why)) => format!("{how} by someone (\"{why}\")"),
+            (None, None) => format!("{how} by someone who left no record"),
+        }
     }
 
     /// Names the person or the date that a change overrides. The service's own waits need no
@@ -375,18 +413,21 @@ fn valid_time<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Insta
 pub struct PostponedMatches {
     pub kind: PostponementKind,
     pub actor: Option<String>,
-    /// The reason, if it is the same for all.
-    pub reason: Option<String>,
+    pub is_own: bool,
     pub count: u64,
 }
 
 impl PostponedMatches {
-    /// Who has postponed them, as the subject of a sentence.
-    pub fn postponer_name(&self) -> &str {
-        match &self.actor {
-            Some(actor) => actor,
-            None if self.kind.postponer() == Postponer::Application => "the application",
-            None => "someone",
-        }
+    /// Who has postponed them and how, as in "maria has parked".
+    pub fn describe(&self) -> String {
+        let subject = match &self.actor {
+            _ if self.is_own => "you have".to_owned(),
+            Some(actor) => format!("{actor} has"),
+            None if self.kind.postponer() == Postponer::Application => {
+                "the application has".to_owned()
+            }
+            None => "someone has".to_owned(),
+        };
+        format!("{subject} {}", self.kind.participle())
     }
 }

@@ -5,14 +5,15 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::change::{ChangeAction, PlannedItem};
+use super::change::ChangeAction;
+use super::dead_letter::RecoveryRules;
 use super::failure_reason::FailureReason;
 use super::rejection::Rejection;
 use super::replay::order::LaterRan;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
-use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::objection::{Objection, ObjectionCode};
 use crate::invocation::suggest::command;
 
 /// The flag that allows a message that may have run before.
@@ -99,8 +100,73 @@ pub struct RerunEvidence {
     /// The message was dead-lettered to wait for its stream to be restored from the archive.
     pub awaits_restore: bool,
     pub likely_loss: Option<LikelyLoss>,
+    /// The checks that apply to the message, but whose tables this role can't read.
+    pub unchecked: Vec<UncheckedGuard>,
     /// The reason of the message's dead letter, if it has one.
     pub failure_reason: Option<FailureReason>,
+}
+
+/// A guard that can't judge a message, because this role may not read one of its tables.
+#[derive(Clone, Debug)]
+pub struct UncheckedGuard {
+    pub question: GuardQuestion,
+    /// The statement that grants access.
+    pub grant: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum GuardQuestion {
+    IsPurged,
+    IsStreamClosed,
+    WouldMixStream,
+    WasHandled,
+}
+
+impl UncheckedGuard {
+    /// The guard's own flag accepts not knowing too.
+    pub fn objection(&self) -> Objection {
+        let (question, flag) = match self.question {
+            GuardQuestion::IsPurged => ("its stream was purged", None),
+            GuardQuestion::IsStreamClosed => ("its stream is sealed or archived", None),
+            GuardQuestion::WouldMixStream => ("its stream accepts its kind of event", None),
+            GuardQuestion::WasHandled => ("it has been handled already", Some(AGAIN)),
+        };
+        let message = format!(
+            "This role can't check whether {question}. Ask the schema's owner to run `{}`. \
+             `whizbang migrate grants` prints all that a role needs.",
+            self.grant
+        );
+        match flag {
+            Some(flag) => Objection::unless(flag, ObjectionCode::GrantMissing, message),
+            None => Objection::new(ObjectionCode::GrantMissing, message),
+        }
+    }
+}
+
+/// Objects to leaving a message to the service's own retry, if that damages it (facts §3.1, §3.6).
+///
+/// `loses_scope` is whether it is an outbox command whose tenant only an older service has stored.
+/// `way_out` is the command that avoids the damage.
+pub fn damaging_retry_objection(
+    rules: RecoveryRules,
+    table: WorkTable,
+    loses_scope: bool,
+    way_out: &str,
+) -> Option<Objection> {
+    let damage = match table {
+        _ if rules.follows_message => {
+            loses_scope.then_some("send it without its tenant and user")?
+        }
+        WorkTable::Outbox => "send it in a form that receivers can't read",
+        WorkTable::Inbox => "run it as a command, so that an event would never be stored",
+        WorkTable::Perspective => return None,
+    };
+    let message = format!("The service's own retry would {damage}. To avoid that, {way_out}.");
+    Some(Objection::unless(
+        ALLOW_LOSSY,
+        ObjectionCode::LossyRecovery,
+        message,
+    ))
 }
 
 /// What the service would probably lose if the message ran now, but not after a remedy.
@@ -116,14 +182,17 @@ pub enum LikelyLoss {
 impl LikelyLoss {
     /// Objects to the change, and names the way out. No summary suggests the flag by itself, because
     /// it is rarely right, and accepts several losses at once.
-    pub fn objection(self, dead_letter_id: Uuid, action: ChangeAction) -> Objection {
+    pub fn objection(self, source: MessageSource<'_>, action: ChangeAction) -> Objection {
         match self {
             Self::Receptors => {
-                let hold = command!("dlq hold {dead_letter_id}");
+                let (state, stop) = match source {
+                    MessageSource::WorkRow(_, id) => ("parked", command!("park {id}")),
+                    _ => ("on hold", command!("dlq hold {}", source.id())),
+                };
                 let message = format!(
                     "An instance that may have tried it is still running, and would complete it \
-                     without running its receptors. It has to be on hold until the service has \
-                     been restarted. If it isn't yet, run {hold}. To accept the loss instead, use \
+                     without running its receptors. It has to be {state} until the service has \
+                     been restarted. If it isn't yet, run {stop}. To accept the loss instead, use \
                      {ALLOW_LOSSY}."
                 );
                 Objection::unless(ALLOW_LOSSY, ObjectionCode::ReceptorsSkipped, message)
@@ -151,22 +220,6 @@ impl LikelyLoss {
             }
         };
         Objection::unless(ALLOW_LOSSY, code, one).with_plural(many)
-    }
-
-    /// For the changes that have no flag to accept the loss.
-    pub fn warning(self) -> Warning {
-        match self {
-            Self::Receptors => Warning::new(
-                "Restart the service first. Otherwise, an instance that has already tried this \
-                 message will complete it without running its receptors.",
-                "Restart the service first, or it may skip their receptors.",
-            ),
-            Self::Publish(_) => Warning::new(
-                "RabbitMQ has rejected publishes, so the service could delete this message \
-                 without delivering it.",
-                "RabbitMQ has rejected publishes, so they could be lost.",
-            ),
-        }
     }
 }
 
@@ -224,6 +277,15 @@ pub fn objections(evidence: &RerunEvidence, route: RerunRoute) -> Vec<Objection>
             .or_else(|| missing_body_objection(evidence))
     };
 
+    let unchecked = evidence
+        .unchecked
+        .iter()
+        .filter(|guard| match guard.question {
+            GuardQuestion::IsPurged | GuardQuestion::WasHandled => true,
+            GuardQuestion::WouldMixStream => route != RerunRoute::InPlace,
+            GuardQuestion::IsStreamClosed => route != RerunRoute::InPlace && needs_stream(evidence),
+        });
+
     [
         futility,
         completed_objection(evidence),
@@ -231,6 +293,7 @@ pub fn objections(evidence: &RerunEvidence, route: RerunRoute) -> Vec<Objection>
     ]
     .into_iter()
     .flatten()
+    .chain(unchecked.map(UncheckedGuard::objection))
     .collect()
 }
 
@@ -245,14 +308,7 @@ pub fn purged_objection(StreamPurge { stream_id, at }: StreamPurge) -> Objection
 }
 
 /// Objects to running a message after newer ones of its stream. `evidence` says how we know.
-///
-/// Only a replay is refused when we can't tell. Released scripts rely on the other routes accepting
-/// such a message, so those only warn, and ask if there is a prompt ([`question_unknown_order`]).
-pub fn out_of_order_objection(
-    later: LaterRan,
-    evidence: &str,
-    route: RerunRoute,
-) -> Option<Objection> {
+pub fn out_of_order_objection(later: LaterRan, evidence: &str) -> Option<Objection> {
     match later {
         LaterRan::Yes => {
             let message = Sentences::from_iter([
@@ -272,8 +328,8 @@ pub fn out_of_order_objection(
                     .with_plural(plural),
             )
         }
-        LaterRan::Unknown if route == RerunRoute::Replay => Some(unknown_order_objection()),
-        LaterRan::Unknown | LaterRan::No | LaterRan::Unordered => None,
+        LaterRan::Unknown => Some(unknown_order_objection()),
+        LaterRan::No | LaterRan::Unordered => None,
     }
 }
 
@@ -281,16 +337,6 @@ pub fn unknown_order_objection() -> Objection {
     let message = "Newer messages of its stream may have run already.";
     Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OrderUnknown, message)
         .or_confirmed_as(ALLOW_UNKNOWN_ORDER)
-}
-
-/// Turns the warning that an item's order is unknown into an objection, for a prompt to ask about.
-pub fn question_unknown_order<F>(item: &mut PlannedItem<F>) {
-    let objection = unknown_order_objection().with_suggestion(None);
-    let warning = objection.to_warning();
-    if let Some(index) = item.warnings.iter().position(|known| *known == warning) {
-        item.warnings.remove(index);
-        item.objections.push(objection);
-    }
 }
 
 /// Objects to running an occurrence of a schedule that must run at most once (facts §6.10).
@@ -337,17 +383,29 @@ pub fn refused_row_objection() -> Objection {
     Objection::new(ObjectionCode::RefusedRowRemains, message)
 }
 
+/// Whether the service would append the message to its stream.
+fn is_appended(evidence: &RerunEvidence) -> bool {
+    match evidence.table {
+        Some(WorkTable::Outbox) => evidence.is_event || evidence.awaits_restore,
+        Some(WorkTable::Inbox) => {
+            (evidence.is_event && !evidence.is_stored) || evidence.awaits_restore
+        }
+        Some(WorkTable::Perspective) | None => false,
+    }
+}
+
+/// Whether the message can run only while its stream is not archived.
+fn needs_stream(evidence: &RerunEvidence) -> bool {
+    is_appended(evidence) || (evidence.table == Some(WorkTable::Perspective) && !evidence.is_stored)
+}
+
 /// Objects if the service would dead-letter the message again, because its stream is sealed or
 /// archived.
 fn closed_stream_objection(evidence: &RerunEvidence) -> Option<Objection> {
     let stream = &evidence.stream;
-    let is_appended = match evidence.table? {
-        WorkTable::Outbox => evidence.is_event || evidence.awaits_restore,
-        WorkTable::Inbox => (evidence.is_event && !evidence.is_stored) || evidence.awaits_restore,
-        WorkTable::Perspective => false,
-    };
-
-    if is_appended && let Some(sealed_at) = stream.sealed_at {
+    if is_appended(evidence)
+        && let Some(sealed_at) = stream.sealed_at
+    {
         let message = format!(
             "Its stream was sealed at {}, and accepts no more events.",
             sealed_at.date_and_time()
@@ -355,9 +413,7 @@ fn closed_stream_objection(evidence: &RerunEvidence) -> Option<Objection> {
         return Some(Objection::new(ObjectionCode::StreamSealed, message));
     }
 
-    let needs_events =
-        is_appended || (evidence.table == Some(WorkTable::Perspective) && !evidence.is_stored);
-    if !needs_events || !stream.archived.unwrap_or(evidence.awaits_restore) {
+    if !needs_stream(evidence) || !stream.archived.unwrap_or(evidence.awaits_restore) {
         return None;
     }
 

@@ -82,6 +82,14 @@ impl StatusFilter {
         matches!(self, Self::Undecided | Self::NeedsDecision | Self::ToDecide)
     }
 
+    /// Whether it asks for nothing but what people have held or promoted.
+    pub fn names_stops(self) -> bool {
+        matches!(
+            self,
+            Self::OnHold | Self::Promoted | Self::HeldByOperator | Self::HeldUntilDeploy
+        )
+    }
+
     /// Whether it can select dead letters that an operator has put on hold.
     pub fn includes_holds(self) -> bool {
         self == Self::Stored(RecoveryStatus::HELD)

@@ -90,7 +90,7 @@ async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
         Vec::<Uuid>::new()
     );
 
-    let output = run_change(&db, 0, &["promote", &text(head)]);
+    let output = run_change(&db, 0, &["promote", &text(head), "--include-postponed"]);
 
     screens.add_field(&output, "/data/0/message");
     assert_eq!(worker.claim(WorkTable::Perspective).await, [follower]);
@@ -122,7 +122,11 @@ async fn promote_names_the_rows_that_still_block_the_stream(db: TestDatabase) {
             assert!(names_the_blocker(&message), "{message}");
             screens.add_field(output, "/data/0/message");
         };
-        check_message(&run_change(&db, 0, &["promote", &head, "--dry-run"]));
+        check_message(&run_change(
+            &db,
+            0,
+            &["promote", &head, "--include-postponed", "--dry-run"],
+        ));
 
         let found = run_change(
             &db,
@@ -140,7 +144,11 @@ async fn promote_names_the_rows_that_still_block_the_stream(db: TestDatabase) {
         assert!(names_the_blocker(&found.stdout), "{}", found.stdout);
 
         db.insert(row("-1m").parked()).await;
-        check_message(&run_change(&db, 0, &["promote", &head]));
+        check_message(&run_change(
+            &db,
+            0,
+            &["promote", &head, "--include-postponed"],
+        ));
         assert_eq!(worker.claim(table).await, [free]);
     }
 }
@@ -235,7 +243,16 @@ async fn let_service_recover_leaves_it_due_and_says_what_follows(db: TestDatabas
     seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::outbox().failed(ERROR)).await;
-    let output = run_change(&db, 0, &["promote", &text(id), "--let-service-recover"]);
+    let output = run_change(
+        &db,
+        0,
+        &[
+            "promote",
+            &text(id),
+            "--let-service-recover",
+            "--allow-lossy",
+        ],
+    );
     screens.add_field(&output, "/data/0/message");
     assert_eq!(worker.recover_due(10).await.len(), 1);
 
@@ -294,7 +311,7 @@ async fn an_error_with_a_backslash_is_promoted_and_undone_unchanged(db: TestData
         db.execute("SELECT aggregate_dead_letters()").await;
 
         let operation = promoted["summary"]["operation_id"].as_str().unwrap();
-        run_change(&db, 0, &["undo", operation]);
+        run_change(&db, 0, &["undo", operation, "--allow-unknown-order"]);
         let list = ["poison", "list", "--min-attempts", "0", "-o", "json"];
         let listed = Whizbang::new(&db).args(list).run().json();
         let mut rows = listed["data"].as_array().unwrap().iter();
@@ -356,8 +373,13 @@ async fn the_reason_is_that_of_the_row_unless_a_flag_sets_another(db: TestDataba
 
     for table in WorkTable::ALL {
         let failed = |count| table.row().failed(ERROR).attempts(count).failures(count);
-        let recover = ["--let-service-recover"];
-        let lower = ["--let-service-recover", "--max-attempts", "3"];
+        let recover = ["--let-service-recover", "--allow-lossy"];
+        let lower = [
+            "--let-service-recover",
+            "--allow-lossy",
+            "--max-attempts",
+            "3",
+        ];
         for (count, flags, expected) in [
             (10, &[][..], 2),
             (10, &["--give-up"], 2),
@@ -621,7 +643,7 @@ async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
 }
 
 #[suite::test(any_era(B, C, D, S, EPlus))]
-async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase) {
+async fn no_earlier_dead_letter_brings_a_promoted_message_back(db: TestDatabase) {
     seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
     for (row, letter) in [
@@ -634,23 +656,16 @@ async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase
         let message = db.insert(row()).await;
         let earlier = db.insert(letter().source(message).at("-1h")).await;
         let output = run_change(&db, 0, &["promote", &text(message)]);
-        let warning = first_item(&output)["warnings"][0]
-            .as_str()
-            .unwrap()
-            .to_owned();
-        assert!(
-            warning.contains(&format!("whizbang dlq hold {earlier} --reason '..'")),
-            "{warning}"
-        );
+        assert_eq!(first_item(&output)["warnings"], json!([]));
 
-        // The service requeues the message from the earlier dead letter, even if the new one is
-        // held.
-        let recovered = worker
-            .recover_due(10)
-            .await
-            .into_iter()
-            .filter(|(_, back)| *back);
-        assert_eq!(recovered.collect::<Vec<_>>(), [(earlier, true)]);
+        let is_held: bool = db
+            .scalar(&format!(
+                "SELECT (recovery_status, operator_disposition) = (2, 2) FROM wh_dead_letters \
+                 WHERE dead_letter_id = '{earlier}'"
+            ))
+            .await;
+        assert!(is_held);
+        assert_eq!(worker.recover_due(10).await, []);
     }
 }
 
@@ -685,7 +700,9 @@ async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) 
 
     let output = run_change(&db, 0, &["promote", gone, zero]);
     add_warnings(&output);
-    run_change(&db, 0, &output.undo_command());
+    let mut undo = output.undo_command();
+    undo.push("--allow-unknown-order");
+    run_change(&db, 0, &undo);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM wh_perspective_events")
             .await,

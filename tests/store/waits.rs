@@ -75,7 +75,8 @@ async fn insert_generated_rows(db: &TestDatabase) -> Vec<Uuid> {
 #[suite::test(quick, each_era(C, S, EPlus))]
 async fn sql_and_rust_agree_on_generated_rows(db: TestDatabase) {
     let parked = insert_generated_rows(&db).await;
-    let unpark = Whizbang::new(&db).args(["unpark", "--reason", "r", "--yes"]);
+    let unpark =
+        Whizbang::new(&db).args(["unpark", "--include-postponed", "--reason", "r", "--yes"]);
     let ids = parked.iter().step_by(2).map(Uuid::to_string);
     unpark.args(ids).run().expect_status(0);
 

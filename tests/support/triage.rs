@@ -93,6 +93,18 @@ impl TriageScreen {
         self.send(&hint[..1]);
     }
 
+    /// Includes someone else's park, about which the dialog that is opening asks first.
+    #[track_caller]
+    pub fn include_stop(&mut self) {
+        self.expect_screen("(•) leave that one alone");
+        self.expect_screen("Enter confirm");
+        self.press("\u{1b}[C", "(•) include that one");
+        self.send("\r");
+        self.wait_for("the next question", |screen| {
+            !screen.contains("include that one")
+        });
+    }
+
     /// Gives the reason in the dialog that is opening, and confirms the change.
     #[track_caller]
     pub fn confirm(&mut self, reason: &str) {

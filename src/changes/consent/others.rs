@@ -1,70 +1,70 @@
-//! Asks separately before a filter ends other people's parks or holds.
+//! Asks separately before a change ends other people's holds, parks or promotions.
+
+use std::collections::BTreeMap;
 
 use crate::base::text::counted;
 use crate::changes::report::wording::ActionWording;
 use crate::domain::change::ChangeAction;
-use crate::domain::postponement::{ChangeEffect, PostponedMatches};
+use crate::domain::objection::Objection;
+use crate::domain::postponement::INCLUDE_POSTPONED;
 use crate::error::Result;
 use crate::output::format::{Entry, Screen, Text};
-use crate::output::terminal;
+use crate::output::terminal::{self, ConsentForm, ConsentOption};
 use crate::session::context::Context;
-use crate::store::ReadTx;
-use crate::store::operator::bulk::{MemberSelection, count_no_ops};
 
-/// Decides whether `unpark` or `dlq unhold` selects what others have postponed. It does, unless the
-/// operator declines at a prompt. Any other selection is left as it is.
-pub async fn ask_before_release(
-    context: &mut Context<'_>,
-    action: ChangeAction,
-    members: &mut MemberSelection,
-    will_prompt: bool,
-) -> Result<()> {
-    let effect = members
-        .spared_mut()
-        .and_then(|spared| spared.effect.as_ref());
-    if !matches!(effect, Some(ChangeEffect::Release)) {
-        return Ok(());
-    }
-
-    let can_ask = context.console.is_interactive() && context.console.host().is_none();
-    let is_declined = will_prompt && can_ask && !ask(context, action, members).await?;
-    if !is_declined && let Some(spared) = members.spared_mut() {
-        spared.effect = None;
-    }
-    Ok(())
+/// The items of a preview that are refused because of other people's stops.
+#[derive(Debug, Default)]
+pub struct StoppedItems {
+    pub count: u64,
+    /// How many each decision applies to. An item can have several.
+    by_decision: BTreeMap<String, u64>,
 }
 
-/// Asks whether to include other people's parks or holds. Returns `true` if there are none.
-async fn ask(
-    context: &mut Context<'_>,
-    action: ChangeAction,
-    members: &MemberSelection,
-) -> Result<bool> {
-    let count = async |tx: &mut ReadTx<'_>| {
-        let admitted = members.find_admitted(tx).await?;
-        count_no_ops(tx, members, &admitted).await
-    };
-    let counts = context.store.read(count).await?;
-    let total = counts.postponed_count();
-    if total == 0 {
-        return Ok(true);
+impl StoppedItems {
+    /// Counts an item with these objections, if one of them is a stop.
+    pub fn add(&mut self, objections: &[&Objection]) {
+        let stops = Vec::from_iter(objections.iter().filter_map(|it| it.stop.as_ref()));
+        self.count += u64::from(!stops.is_empty());
+        for stop in stops {
+            *self
+                .by_decision
+                .entry(stop.describe_decision())
+                .or_default() += 1;
+        }
     }
 
-    context.update_layout();
-    let matches = counted(total, "match", "matches");
-    let mut screen = Screen::with_headline(format!("Someone else has postponed {matches}."));
-    screen.indented(|list| {
-        list.entries(counts.postponed.iter().map(draw_group));
-    });
-    context.console.show_before_prompt(&screen);
-    context.console.prepare_prompt();
+    /// Shows who has stopped them and why, and asks whether to include them.
+    pub fn ask(&self, context: &mut Context<'_>, action: ChangeAction) -> Result<bool> {
+        let messages = counted(self.count, "message", "messages");
+        let mut screen = Screen::with_headline(format!("Someone else has stopped {messages}."));
+        screen.indented(|list| {
+            let decisions = self.by_decision.iter();
+            list.entries(decisions.map(|(how, count)| Entry::counted(*count, Text::data(how))));
+        });
+        context.console.show_before_prompt(&screen);
+        context.console.prepare_prompt();
 
-    let those = if total == 1 { "that one" } else { "those" };
-    terminal::confirm(&format!("{} too?", ActionWording::of(action).title(those)))
-}
+        let those = if self.count == 1 { "that one" } else { "those" };
+        let change = ActionWording::of(action).title(those);
+        let Some(host) = context.console.host() else {
+            return terminal::confirm(&format!("{change} anyway?"));
+        };
 
-fn draw_group(group: &PostponedMatches) -> Entry {
-    let how = format!("{} by {}", group.kind.participle(), group.postponer_name());
-    let reason = group.reason.as_ref().map(|reason| format!("\"{reason}\""));
-    Entry::counted(group.count, Text::data(how)).details(reason.map(Text::data))
+        let leave = ConsentOption {
+            label: format!("leave {those} alone"),
+            takes_risk: false,
+            overrides: Vec::new(),
+        };
+        let include = ConsentOption {
+            label: format!("include {those}"),
+            takes_risk: true,
+            overrides: vec![INCLUDE_POSTPONED],
+        };
+        let answers = host.ask(ConsentForm {
+            is_preliminary: true,
+            options: vec![leave, include],
+            ..ConsentForm::default()
+        })?;
+        Ok(answers.option == Some(1))
+    }
 }

@@ -58,7 +58,7 @@ pub fn ask_about(
         return ask_to_continue(context, needs_reason).map(|()| RiskAnswer::Avoided);
     }
     if let Some(host) = context.console.host() {
-        let (answers, options): (Vec<_>, _) = risk_options(action, preview).into_iter().unzip();
+        let (answers, options): (Vec<_>, _) = risk_options(preview).into_iter().unzip();
         let form = ConsentForm {
             options,
             ..consent_form(context, needs_reason)
@@ -83,20 +83,19 @@ pub fn ask_about(
 }
 
 /// The alternatives of a form, beginning with the one that takes no risk, if there is one.
-fn risk_options(action: ChangeAction, preview: &Preview) -> Vec<(RiskAnswer, ConsentOption)> {
+fn risk_options(preview: &Preview) -> Vec<(RiskAnswer, ConsentOption)> {
     let avoid = describe_safe_items(preview).map(|safe_items| ConsentOption {
         label: format!("only {safe_items}"),
         takes_risk: false,
         overrides: Vec::new(),
     });
-    let flags = preview.offer.flags.iter().copied();
     let accept = ConsentOption {
         label: match preview.ready_if_confirmed() {
             1 => "accept the risk".to_owned(),
             _ => format!("all {}", count_all(preview)),
         },
         takes_risk: true,
-        overrides: flags.filter(|_| action.refuses_unknown_order()).collect(),
+        overrides: preview.offer.flags.iter().copied().collect(),
     };
 
     let avoid = avoid.map(|option| (RiskAnswer::Avoided, option));
@@ -253,10 +252,10 @@ fn consent_form(context: &Context<'_>, needs_reason: bool) -> ConsentForm {
     let settings = &context.settings;
     ConsentForm {
         asks_reason: needs_reason && context.prompted_reason.get().is_none(),
-        options: Vec::new(),
         database_to_type: settings
             .is_production()
             .then(|| settings.target.database.value.clone()),
+        ..ConsentForm::default()
     }
 }
 

@@ -13,7 +13,6 @@ use crate::base::instant::Instant;
 use crate::changes::{ItemBatch, OnLocked, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::replay::earlier::follower_objection;
-use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, question_unknown_order};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::operator::bulk::MemberClaim;
@@ -139,12 +138,6 @@ impl<V: Verb> AnyVerb for V {
                     && state.checked_ids.contains(&earlier)
                 {
                     *objection = follower_objection(earlier);
-                }
-            }
-
-            if state.will_prompt && !terms.overrides.contains(&ALLOW_OUT_OF_ORDER) {
-                for item in &mut planned {
-                    question_unknown_order(item);
                 }
             }
 

@@ -13,6 +13,7 @@ use crate::changes::report::preview_screen;
 use crate::domain::change::ItemResult;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::consent::ConfirmedPreview;
+use crate::domain::stop::INCLUDES_OTHERS;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 
@@ -33,13 +34,21 @@ impl ChangeRun<'_> {
         let action = self.action();
         let previewed_at = interference::mark_preview(context).await?;
         let items = self.list_items(context).await?;
+        let trial = Trial::default();
+        let mut previewed = self.read_preview(context, &items, &trial).await?;
+        if self
+            .ask_about_stops(context, &items, &previewed.preview)
+            .await?
+        {
+            self.guards.stops.includes_others = true;
+            self.spec.selection[INCLUDES_OTHERS] = true.into();
+            previewed = self.read_preview(context, &items, &trial).await?;
+        }
         let ServicePreview {
             service,
             mut preview,
             ..
-        } = self
-            .read_preview(context, &items, &Trial::default())
-            .await?;
+        } = previewed;
 
         let question = ConfirmationQuestion {
             action,
@@ -93,21 +102,40 @@ impl ChangeRun<'_> {
         Ok(ControlFlow::Continue(consent))
     }
 
+    /// Asks whether to end other people's stops too, if the command has named any.
+    async fn ask_about_stops(
+        &self,
+        context: &mut Context<'_>,
+        items: &ListedItems<'_>,
+        preview: &Preview,
+    ) -> Result<bool> {
+        let can_ask = context.console.is_interactive() && context.prior_consent().is_none();
+        if preview.stopped.count == 0 || !self.guards.stops.names_stops || !can_ask {
+            return Ok(false);
+        }
+
+        match items {
+            // The answer covers all stops, so a sample of them is not enough.
+            ListedItems::Selected(members) if !preview.covers_all_members() => {
+                let will_prompt = true;
+                let all = self.check_all(context, members, will_prompt).await?;
+                all.stopped.ask(context, self.action())
+            }
+            _ => preview.stopped.ask(context, self.action()),
+        }
+    }
+
     /// Finds all items that are at risk, if the preview has found only those of a sample.
     ///
-    /// That is slow, so it is skipped for a replay that has nothing to hold. A replay refuses such
-    /// items by itself.
+    /// That is slow, so it is skipped if there is nothing to hold. The change refuses such items by
+    /// itself.
     async fn complete_offer(
         &self,
         context: &mut Context<'_>,
         items: &ListedItems<'_>,
         preview: &mut Preview,
     ) -> Result<()> {
-        let offer = &preview.offer;
-        let needs_ids = !offer.retried_anyway.is_empty()
-            || (offer.count > 0 && !self.action().refuses_unknown_order());
-
-        if needs_ids
+        if !preview.offer.retried_anyway.is_empty()
             && !preview.covers_all_members()
             && let ListedItems::Selected(members) = items
         {
@@ -123,8 +151,7 @@ impl ChangeRun<'_> {
         preview_screen::show_before_prompt(context.console, self.action(), preview, approval);
         self.survey
             .print_notes(context.console, &self.selected.members);
-        if preview.has_late_types && context.is_requester() && self.action().refuses_unknown_order()
-        {
+        if preview.has_late_types && context.is_requester() {
             context.console.note(
                 "The runner skips the late ones unless its own configuration allows them too.",
             );

@@ -74,6 +74,7 @@ impl ChangeRun<'_> {
         let hold = hold(context, held.values().copied().collect(), &flags).await?;
 
         let mut others = SelectedItems::clone(&self.selected);
+        others.selection = self.spec.selection.clone();
         if let MemberSelection::Ids(ids) = &mut others.members {
             ids.retain(|id| !held.contains_key(id));
         }

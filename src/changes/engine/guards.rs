@@ -1,18 +1,22 @@
-//! The guards that every change passes if it makes a message runnable.
+//! The guards that every change passes if it lets a message run, or ends someone's stop.
 //!
-//! A verb only says [which message it makes runnable](crate::changes::Verb::makes_runnable). The
-//! engine then checks the state of its stream, whether it was handled or superseded, and its sagas.
-//! Whether it would run twice or out of order depends on how it returns, so verbs check that.
+//! A verb only declares [which message it lets run](crate::changes::Verb::makes_runnable), and
+//! [which postponements it ends](crate::changes::Verb::ended_postponements). The engine then checks
+//! whose those are, the state of the message's stream, whether it was handled or superseded, whether
+//! it would be lost, and its sagas. Whether it would run twice, out of order or damaged depends on
+//! how it returns, so `verbs/guards/` checks that for each route.
 
 use serde_json::Value;
 
 use crate::changes::{ItemBatch, Verb};
-use crate::domain::change::{ChangeAction, PlannedItem};
+use crate::domain::change::{ChangeAction, MessageEffect, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode, Warning, WarningKind};
+use crate::domain::postponement::Operator;
 use crate::domain::replay::late_types::LateTypes;
 use crate::domain::rerun::{self, LikelyLoss, MessageSource, RerunEvidence, RerunRoute};
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::closed::{INCLUDE_CLOSED_SAGAS, MessageIdentity, MessageStop};
+use crate::domain::stop::StopRule;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::settings::{FileSetting, Settings, Sourced};
@@ -21,10 +25,36 @@ use crate::store::operator::closed_sagas::{self, SagaLookup};
 use crate::store::service::dead_letters;
 use crate::store::service::messages::rerun::fetch_evidence;
 
+/// How much a change has to do with a message's next run. That decides which hazards it has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Release {
+    /// It wouldn't have run otherwise.
+    Revived,
+    /// The same, for a copy with a new id, which no instance has tried.
+    Copied,
+    /// The same, but only after a deploy, which outlasts a likely loss.
+    AfterDeploy,
+    /// It was going to run, so only a loss that waiting would have avoided counts.
+    Hastened,
+    /// It only needs a decision again, although a campaign of the service could release it.
+    Reopened,
+}
+
+impl Release {
+    fn risks(self, loss: LikelyLoss) -> bool {
+        match self {
+            Self::Revived | Self::Hastened => true,
+            Self::Copied => loss != LikelyLoss::Receptors,
+            Self::AfterDeploy | Self::Reopened => false,
+        }
+    }
+}
+
 /// A message that will run because of a change, at once or later, without any further change.
 pub struct RunnableMessage<'f> {
     source: MessageSource<'f>,
     route: RerunRoute,
+    release: Release,
     /// The evidence on the message, if the verb has read it already.
     evidence: Option<&'f RerunEvidence>,
 }
@@ -34,8 +64,14 @@ impl<'f> RunnableMessage<'f> {
         Self {
             source,
             route,
+            release: Release::Revived,
             evidence: None,
         }
+    }
+
+    #[must_use]
+    pub fn released_as(self, release: Release) -> Self {
+        Self { release, ..self }
     }
 
     #[must_use]
@@ -47,8 +83,8 @@ impl<'f> RunnableMessage<'f> {
     }
 }
 
-/// What the guards take from the configuration: which sagas there are, so that the messages of
-/// those that have ended are refused, and which types may arrive late.
+/// What the guards take from the configuration and the command: which sagas there are, which types
+/// may arrive late, and whose stops may end.
 #[derive(Clone, Debug)]
 pub struct ConfiguredGuards {
     definitions: FileSetting<Sourced<Vec<SagaDefinition>>>,
@@ -57,10 +93,12 @@ pub struct ConfiguredGuards {
     repaired_by_job: Vec<String>,
     is_selected_by_filter: bool,
     late_types: LateTypes,
+    pub stops: StopRule,
 }
 
 impl ConfiguredGuards {
-    pub fn new(settings: &Settings) -> Self {
+    /// The guards for a change that `operator` makes by ids.
+    pub fn new(settings: &Settings, operator: Operator) -> Self {
         let invariants = &settings.invariants.or_default().value;
         let sagas = settings.sagas.or_default().value.iter();
         let repaired = sagas.filter(|saga| saga.may_be_compensated_by_job(invariants));
@@ -71,14 +109,21 @@ impl ConfiguredGuards {
             repaired_by_job: repaired.map(|saga| saga.name.clone()).collect(),
             is_selected_by_filter: false,
             late_types: settings.late_types.or_default().value.clone(),
+            stops: StopRule::for_ids(operator),
         }
     }
 
-    /// The guard for an operation that has recorded this selection.
-    pub fn for_selection(settings: &Settings, selection: &Value) -> Self {
+    /// The guards for an operation that has recorded this selection.
+    pub fn for_selection(
+        settings: &Settings,
+        operator: Operator,
+        action: ChangeAction,
+        selection: &Value,
+    ) -> Self {
         Self {
             is_selected_by_filter: selection.get("filter").is_some(),
-            ..Self::new(settings)
+            stops: StopRule::for_selection(operator.clone(), action, selection),
+            ..Self::new(settings, operator)
         }
     }
 
@@ -107,8 +152,8 @@ impl ConfiguredGuards {
 
 /// Plans a batch, and objects to the messages that must not run.
 ///
-/// Without `guards`, sagas aren't checked. That is for a repair that releases what it has held, and
-/// for a plan that is only made to learn something else.
+/// Without `guards`, only the evidence on the message itself is checked. That is for a repair that
+/// releases what it has held, and for a plan that is only made to learn something else.
 pub async fn plan<V: Verb>(
     tx: &mut ReadTx<'_>,
     verb: &V,
@@ -116,15 +161,24 @@ pub async fn plan<V: Verb>(
     guards: Option<&ConfiguredGuards>,
 ) -> Result<Vec<PlannedItem<V::Facts>>> {
     let mut planned = verb.plan(tx, batch).await?;
-    check_evidence(tx, verb, &mut planned).await?;
+    check_evidence(tx, verb, &mut planned, guards.is_some()).await?;
     if let Some(guards) = guards {
+        let role = &tx.capabilities().session_role;
+        for item in &mut planned {
+            for postponement in verb.ended_postponements(item) {
+                guards.stops.judge(&postponement, role, item);
+            }
+        }
         if guards.is_selected_by_filter {
             for item in &mut planned {
                 verb.warn_about_match(item);
             }
         }
-        allow_late_types(tx, &mut planned, &guards.late_types).await?;
         check_sagas(tx, verb, &mut planned, guards).await?;
+        // A replay applies the list that its plan has recorded.
+        if verb.action().effect() != MessageEffect::Requeues {
+            weigh_unknown_order(tx, &mut planned, &guards.late_types).await?;
+        }
         if let Some(stop) = verb.stops_messages() {
             warn_about_waiting_sagas(tx, &mut planned, stop, guards).await?;
         }
@@ -132,20 +186,23 @@ pub async fn plan<V: Verb>(
     Ok(planned)
 }
 
-/// Replaces the warnings about unknown order, so that no prompt asks. A replay objects instead of
-/// warning, and applies the list that its plan has recorded.
-async fn allow_late_types<F>(
+/// Lifts the objections to an unknown order for the types that may arrive late. Any other comes
+/// last, so that an item is reported under a hazard that is certain, if it has one.
+async fn weigh_unknown_order<F>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
     late_types: &LateTypes,
 ) -> Result<()> {
+    for item in &mut *planned {
+        item.objections
+            .sort_by_key(|it| it.code == ObjectionCode::OrderUnknown);
+    }
     if late_types.0.is_empty() {
         return Ok(());
     }
 
-    let unknown_order = rerun::unknown_order_objection().to_warning();
     let mut items = Vec::from_iter(planned);
-    items.retain(|item| item.warnings.contains(&unknown_order));
+    items.retain(|item| item.has_objection(ObjectionCode::OrderUnknown));
     let ids = Vec::from_iter(items.iter().filter_map(|item| item.dead_letter_id()));
     if ids.is_empty() {
         return Ok(());
@@ -157,7 +214,8 @@ async fn allow_late_types<F>(
         if let Some(found) = named.and_then(|named| named.resolved.first())
             && let Some(allowance) = late_types.allow(&found.letter)
         {
-            item.warnings.retain(|it| *it != unknown_order);
+            item.objections
+                .retain(|it| it.code != ObjectionCode::OrderUnknown);
             item.warnings.push(allowance);
         }
     }
@@ -169,6 +227,7 @@ async fn check_evidence<V: Verb>(
     tx: &mut ReadTx<'_>,
     verb: &V,
     planned: &mut [PlannedItem<V::Facts>],
+    checks_losses: bool,
 ) -> Result<()> {
     let unread: Vec<MessageSource<'_>> = planned
         .iter()
@@ -188,33 +247,37 @@ async fn check_evidence<V: Verb>(
                 MessageSource::WorkRow(..) => item.objections.len(),
                 _ => item.objections.iter().take_while(is_about_state).count(),
             };
-            let objections = rerun::objections(evidence, message.route);
-            let id = message.source.id();
-            let likely_loss = evidence.likely_loss;
-            item.objections.splice(position..position, objections);
-
-            match (likely_loss, verb.action()) {
-                // An edited copy has a new id, and a hold ends with a deploy.
-                (None, _)
-                | (Some(LikelyLoss::Receptors), ChangeAction::Edit)
-                | (_, ChangeAction::Hold) => {}
-                (Some(loss), action) if action.revives_dead_letters() => {
-                    if verb.overrides().contains(&rerun::ALLOW_LOSSY) {
-                        let objection = loss.accepted_objection();
-                        item.warnings.insert(
-                            0,
-                            Warning {
-                                kind: WarningKind::AcceptedLoss,
-                                ..objection.to_warning()
-                            },
-                        );
-                        item.objections.push(objection);
-                    } else {
-                        item.objections.push(loss.objection(id, action));
-                    }
+            let objections = match message.release {
+                Release::Hastened => Vec::new(),
+                Release::Reopened => {
+                    Vec::from_iter(evidence.stream.purge.map(rerun::purged_objection))
                 }
-                (Some(loss), _) => item.warnings.insert(0, loss.warning()),
+                _ => rerun::objections(evidence, message.route),
+            };
+            let loss = evidence
+                .likely_loss
+                .filter(|loss| checks_losses && message.release.risks(*loss));
+            let is_accepted = verb.overrides().contains(&rerun::ALLOW_LOSSY);
+            let loss = loss.map(|loss| {
+                if is_accepted {
+                    loss.accepted_objection()
+                } else {
+                    loss.objection(message.source, verb.action())
+                }
+            });
+
+            item.objections.splice(position..position, objections);
+            if is_accepted && let Some(loss) = &loss {
+                let kind = WarningKind::AcceptedLoss;
+                item.warnings.insert(
+                    0,
+                    Warning {
+                        kind,
+                        ..loss.to_warning()
+                    },
+                );
             }
+            item.objections.extend(loss);
         }
     }
     Ok(())
@@ -259,10 +322,15 @@ async fn check_sagas<V: Verb>(
 
     let sagas = closed_sagas::find(tx, &guard.lookup(&verb.overrides())?, &messages).await?;
     for item in planned {
-        if let Some(message) = identify_saga_message(verb, item)
-            && let Some(sagas) = sagas.get(&message.source.id())
-        {
-            sagas.add_to(item, guard.is_selected_by_filter);
+        let Some(message) = verb.makes_runnable(item) else {
+            continue;
+        };
+        match sagas.get(&message.source.id()) {
+            Some(sagas) if message.release == Release::Reopened => {
+                sagas.add_compensation_to(item, guard.is_selected_by_filter);
+            }
+            Some(sagas) => sagas.add_to(item, guard.is_selected_by_filter),
+            None => {}
         }
     }
     Ok(())
@@ -309,7 +377,8 @@ fn identify_saga_message<'i, V: Verb>(
     verb: &V,
     item: &'i PlannedItem<V::Facts>,
 ) -> Option<MessageIdentity<'i>> {
-    identify_message(item, verb.makes_runnable(item)?.source)
+    let message = verb.makes_runnable(item)?;
+    identify_message(item, message.source).filter(|_| message.release != Release::Hastened)
 }
 
 /// Projections are exempt, because they only reflect past events and must catch up.

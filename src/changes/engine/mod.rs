@@ -194,7 +194,15 @@ pub async fn run(
     {
         change.suggest_after_refusal(context).await;
     }
-    result
+
+    // A script must not take a filter that has met only stops for one that had nothing to do.
+    let has_only_stops = change.match_count.get() == Some(0) && change.survey.no_ops.has_stops();
+    result.map(|conclusion| match conclusion.status {
+        ExitStatus::Ok if has_only_stops && !flags.dry_run => {
+            conclusion.with_status(ExitStatus::Conflict)
+        }
+        _ => conclusion,
+    })
 }
 
 impl<'a> ChangeRun<'a> {
@@ -253,7 +261,12 @@ impl<'a> ChangeRun<'a> {
             selected: Cow::Borrowed(chosen),
             flags,
             bulk,
-            guards: ConfiguredGuards::for_selection(&context.settings, &request.selection),
+            guards: ConfiguredGuards::for_selection(
+                &context.settings,
+                context.operator()?,
+                verb.action(),
+                &request.selection,
+            ),
             spec: request,
             needs_reason,
             named_ids: named,
@@ -299,8 +312,7 @@ impl<'a> ChangeRun<'a> {
     /// Refuses a number of selected matches that the operator does not expect.
     ///
     /// `--expect` may include the matches that are left out, as a list with the same filter does.
-    /// It may also include only those that earlier versions counted: the postponed ones, and in
-    /// 0.3.0 those on hold too.
+    /// It may also include only the postponed ones, or only those that were handed over.
     fn check_match_count(&self, count: u64, count_is_optional: bool) -> Result<()> {
         self.match_count.set(Some(count));
         let no_ops = &self.survey.no_ops;
@@ -310,9 +322,8 @@ impl<'a> ChangeRun<'a> {
         }
 
         let postponed = no_ops.postponed_count();
-        let on_hold = no_ops.count(NoOp::OnHold);
         let handed_over = no_ops.count(NoOp::HandedOver);
-        let ignored = [no_ops.total(), postponed, postponed + on_hold, handed_over];
+        let ignored = [no_ops.total(), postponed, handed_over];
         let expected = match self.flags.expect {
             Some(expected) if ignored.iter().any(|ignored| expected == count + ignored) => {
                 Some(count)

@@ -5,6 +5,7 @@ use uuid::Uuid;
 
 use super::ChangeRun;
 use super::agreement::{Consent, OmittedItems};
+use super::any_verb::BatchTerms;
 use crate::changes::consent::approver;
 use crate::changes::engine::bulk::{self, PlanOptions};
 use crate::changes::engine::preview::PreviewDetail;
@@ -226,7 +227,7 @@ impl ChangeRun<'_> {
         bulk::apply(
             context,
             &consent.restrict(self.verb),
-            &consent.overrides,
+            BatchTerms::new(&consent.overrides, Some(&self.guards)),
             spec,
             self.bulk.chunk,
             self.pace,

@@ -253,6 +253,7 @@ async fn explain_first_park(context: &mut Context<'_>, ids: &[Uuid]) -> Result<O
     let spared = SparedPostponements {
         effect: Some(ChangeEffect::Override),
         operator: context.operator()?,
+        spares_own: false,
     };
     let read = async |tx: &mut ReadTx<'_>| bulk::find_spared(tx, ids, &spared).await;
     let parks = context.store.read(read).await?;

@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::ChangeRun;
 use crate::changes::request::{self, RequestAdditions};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::rerun::ALLOW_UNKNOWN_ORDER;
+use crate::domain::postponement::INCLUDE_POSTPONED;
 use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::operator::bulk::MemberSelection;
@@ -37,10 +37,8 @@ impl ChangeRun<'_> {
                 ControlFlow::Break(conclusion) => return Ok(conclusion),
             };
             additions.overrides = consent.overrides;
-            if !self.action().refuses_unknown_order() {
-                additions
-                    .overrides
-                    .retain(|flag| *flag != ALLOW_UNKNOWN_ORDER);
+            if self.guards.stops.includes_others {
+                additions.overrides.push(INCLUDE_POSTPONED);
             }
             additions.confirmed = consent.preview;
         }

@@ -14,6 +14,7 @@ use crate::changes::verbs::work_rows::retry::RetryOptions;
 use crate::domain::change::{ChangeAction, ItemTarget};
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::postponement::{ChangeEffect, Operator, OperatorRole};
+use crate::domain::stop::INCLUDES_OTHERS;
 use crate::error::Result;
 use crate::flags::recorded::parse_options;
 use crate::store::ReadTx;
@@ -47,17 +48,18 @@ impl StoredPlan {
                 effect.or(Some(ChangeEffect::Override))
             }
             Hold if !parse_options::<HoldOptions>(parameters)?.until_deploy => None,
+            Hold => Some(ChangeEffect::HoldUntilDeploy),
             _ => Some(ChangeEffect::Override),
         };
 
-        // A replay refuses holds by itself, and a release is meant to end them.
+        // The guards refuse the stops of a replay or a release by themselves.
         let selection = &operation.selection;
         let excludes_postponed = matches!(
             action,
             GiveUp | Hold | Park | Promote | Retry | RetryByService | Sweep
         ) && selection["filter"].is_object()
             && selection["filter"]["status"].is_null()
-            && selection["include_postponed"].is_null();
+            && selection[INCLUDES_OTHERS].is_null();
         Ok(Self {
             id,
             effect,
@@ -125,6 +127,7 @@ impl StoredPlan {
         let spared = SparedPostponements {
             effect: self.effect.clone(),
             operator: Operator { name, role },
+            spares_own: false,
         };
         bulk::find_spared(tx, ids, &spared).await
     }

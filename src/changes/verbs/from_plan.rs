@@ -22,23 +22,32 @@ use super::work_rows::release_lease;
 use super::work_rows::retry::{RetryOptions, RetryVerb};
 use super::work_rows::unpark::UnparkVerb;
 use super::{import, replay, undo};
+use crate::changes::ConfiguredGuards;
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::domain::change::ChangeAction;
+use crate::domain::postponement::Operator;
+use crate::domain::stop::{INCLUDES_OTHERS, Releaser};
 use crate::error::{Error, Result};
 use crate::flags::recorded::parse_options;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
+use crate::store::operator::bulk::OperationProgress;
 
 /// Rebuilds a verb from the parameters of its operation. Fails with a schema error (exit code 7) if
 /// an option is missing or cannot be read.
 pub async fn from_plan(
     context: &mut Context<'_>,
     spec: &OperationSpec,
-    selection: &Value,
+    operation: &OperationProgress,
 ) -> Result<Box<dyn AnyVerb>> {
     let parameters = &spec.parameters;
+    let selection = &operation.selection;
+    let releaser = Releaser {
+        operator: find_planner(context, operation)?,
+        includes_others: selection[INCLUDES_OTHERS] == true,
+    };
     // The notes on the dead letters name the current actor and reason, not the planner's.
     let author = NoteAuthor::with_reason(context)?;
 
@@ -53,21 +62,40 @@ pub async fn from_plan(
             author,
             skips_handed_over: excludes_handed_over(selection),
         }),
-        ChangeAction::Undo => Box::new(undo::from_plan(parameters)?),
+        ChangeAction::Undo => Box::new(undo::from_plan(parameters, context)?),
         ChangeAction::Promote
         | ChangeAction::Park
         | ChangeAction::Unpark
         | ChangeAction::Retry
-        | ChangeAction::Release => work_row_verb(context, spec.action, parameters, author)?,
-        action => dead_letter_verb(context, action, parameters, author)?,
+        | ChangeAction::Release => work_row_verb(spec.action, parameters, author, releaser)?,
+        action => dead_letter_verb(context, action, parameters, author, releaser)?,
     })
 }
 
-fn work_row_verb(
+/// The guards of a stored plan. Its planner's stops are its own, whoever applies it.
+pub fn guards_of_plan(
     context: &Context<'_>,
+    action: ChangeAction,
+    operation: &OperationProgress,
+) -> Result<ConfiguredGuards> {
+    let planner = find_planner(context, operation)?;
+    let mut guards =
+        ConfiguredGuards::for_selection(&context.settings, planner, action, &operation.selection);
+    guards.stops.planned_at = Some(operation.started_at);
+    Ok(guards)
+}
+
+fn find_planner(context: &Context<'_>, operation: &OperationProgress) -> Result<Operator> {
+    Ok(context
+        .operator()?
+        .for_plan_of(&operation.actor, &operation.database_role))
+}
+
+fn work_row_verb(
     action: ChangeAction,
     parameters: &Value,
     author: NoteAuthor,
+    releaser: Releaser,
 ) -> Result<Box<dyn AnyVerb>> {
     let retention = RetentionFlag::from_recorded(parameters);
 
@@ -81,17 +109,18 @@ fn work_row_verb(
             let until = parse_options::<ParkOptions>(parameters)?.into_future_time()?;
             let reset = ResetFlag::from_recorded(parameters);
             let guards = WorkRowGuardArgs::from_recorded(parameters)?;
-            Box::new(ParkVerb::new(until, retention, reset, guards))
+            Box::new(ParkVerb::new(
+                releaser.operator,
+                until,
+                retention,
+                reset,
+                guards,
+            ))
         }
         ChangeAction::Unpark => {
             let attempt_limit = parse_options(parameters)?;
             let guards = WorkRowGuardArgs::from_recorded(parameters)?;
-            Box::new(UnparkVerb::new(
-                context.operator()?,
-                attempt_limit,
-                retention,
-                guards,
-            ))
+            Box::new(UnparkVerb::new(releaser, attempt_limit, retention, guards))
         }
         ChangeAction::Retry => {
             let at = parse_options::<RetryOptions>(parameters)?.into_future_time()?;
@@ -112,6 +141,7 @@ fn dead_letter_verb(
     action: ChangeAction,
     parameters: &Value,
     author: NoteAuthor,
+    releaser: Releaser,
 ) -> Result<Box<dyn AnyVerb>> {
     let guard = DispositionGuard::from_recorded(parameters);
     let handover = HandoverGuard::from_recorded(parameters);
@@ -124,7 +154,7 @@ fn dead_letter_verb(
             author,
         }),
         ChangeAction::Unhold => Box::new(UnholdVerb {
-            options: parse_options(parameters)?,
+            releaser,
             guard,
             handover,
             author,

@@ -14,4 +14,4 @@ pub mod resolve_finding;
 pub mod undo;
 pub mod work_rows;
 
-pub use self::from_plan::from_plan;
+pub use self::from_plan::{from_plan, guards_of_plan};

@@ -55,8 +55,8 @@ pub(super) const STEPS: &[TourStep] = &[
         consent: StepConsent::Unnecessary,
     },
     TourStep {
-        explanation: "Finance has cancelled that invoice, so take it out of the queue for good.",
-        command: "promote --give-up",
+        explanation: "A colleague parked it until finance decided. They have cancelled the invoice, so give it up.",
+        command: "promote --give-up --include-postponed",
         subject: Some(TourSubject::ParkedMessage),
         consent: StepConsent::Given("finance cancelled it"),
     },

@@ -8,6 +8,7 @@ use serde_json::json;
 
 use crate::base::time_input::parse_duration;
 use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::selection::PostponedArgs;
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::release_cohort::{CohortOptions, ReleaseCohortVerb};
 use crate::changes::verbs::guards::handover::HandoverGuard;
@@ -32,6 +33,8 @@ pub struct DlqReleaseCohortArgs {
     stagger: Option<Duration>,
     #[command(flatten)]
     bulk: BulkArgs,
+    #[command(flatten)]
+    postponed: PostponedArgs,
     #[command(flatten)]
     handover: HandoverGuard,
     #[command(flatten)]
@@ -82,7 +85,8 @@ impl DlqReleaseCohortArgs {
             handover: self.handover,
             author,
         };
-        let items = SelectedItems::new(MemberSelection::Ids(held_ids), selection);
+        let mut items = SelectedItems::new(MemberSelection::Ids(held_ids), selection);
+        self.postponed.apply_to(context, &mut items)?;
         changes::run(context, &verb, &items, &self.change, &self.bulk).await
     }
 }

@@ -64,13 +64,6 @@ impl DlqSweepArgs {
         let members = MemberSelection::swept(filter, generation.clone());
         let members = members.sparing_postponed(ChangeEffect::Override);
 
-        context.console.warn(&format!(
-            "the service requeues recovered messages at the end of their streams, and Whizbang \
-             versions before 0.2626 also drop the scope, event flag, flags, handler name, \
-             envelope type and partition; {} with the same filter preserves more",
-            command!("replay")
-        ));
-
         let verb = SweepVerb {
             options: SweepOptions { generation },
             handover: self.handover,

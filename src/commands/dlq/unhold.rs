@@ -3,7 +3,7 @@
 use clap::Args;
 
 use crate::changes::selection::SelectionArgs;
-use crate::changes::verbs::dead_letters::unhold::{UnholdOptions, UnholdVerb};
+use crate::changes::verbs::dead_letters::unhold::UnholdVerb;
 use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
 use crate::changes::verbs::guards::handover::HandoverGuard;
 use crate::domain::conclusion::Conclusion;
@@ -11,7 +11,6 @@ use crate::error::Result;
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
-use crate::store::ReadTx;
 
 #[derive(Args, Clone, Debug)]
 pub struct DlqUnholdArgs {
@@ -28,15 +27,8 @@ pub struct DlqUnholdArgs {
 impl DlqUnholdArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let author = NoteAuthor::with_reason(context)?;
-        let mut restores_below = None;
-        if self.selection.respects_postponements() {
-            let read_role = async |tx: &mut ReadTx<'_>| Ok(tx.capabilities().session_role.clone());
-            let session_role = context.store.read(read_role).await?;
-            restores_below = Some(context.operator()?.for_any_session(&session_role));
-        }
-
         let verb = UnholdVerb {
-            options: UnholdOptions { restores_below },
+            releaser: self.selection.postponed.to_releaser(context)?,
             guard: self.guard,
             handover: self.handover,
             author,

@@ -10,6 +10,7 @@ use super::show::{fetch_open_operation, inherit_reason, repeat_warnings};
 use crate::base::ids::parse_uuid;
 use crate::changes::consent::requirements::DRY_RUN_NOTE;
 use crate::changes::engine::any_verb::AnyVerb;
+use crate::changes::engine::any_verb::BatchTerms;
 use crate::changes::engine::bulk::pace::{BulkPace, PaceArgs};
 use crate::changes::engine::bulk::{self, PlanOptions};
 use crate::changes::engine::interference::{self, Baseline, GuardedVerb};
@@ -168,7 +169,8 @@ impl OperationApplyArgs {
         spec: &OperationSpec,
         run: PlanRun<'_>,
     ) -> Result<Conclusion> {
-        let planned_verb = verbs::from_plan(context, spec, &run.operation.selection).await?;
+        let planned_verb = verbs::from_plan(context, spec, run.operation).await?;
+        let guards = verbs::guards_of_plan(context, spec.action, run.operation)?;
         let plan = StoredPlan::new(self.id, spec.action, run.operation)?;
         let verb = GuardedVerb {
             verb: planned_verb.as_ref(),
@@ -181,8 +183,7 @@ impl OperationApplyArgs {
         // The pacer sees drift only in chunks that are committed. Whoever resumes has seen those.
         let tally = run.operation.tally();
         if run.pace.measures_drift() && tally.pending == tally.matched() {
-            let selection = &run.operation.selection;
-            let preview = Preview::for_remaining(context, &verb, self.id, selection).await?;
+            let preview = Preview::for_remaining(context, &verb, self.id, &guards).await?;
             run.pace
                 .check_drift_since_plan(self.id, run.operation, preview.skipped_count())?;
         }
@@ -195,7 +196,7 @@ impl OperationApplyArgs {
         let conclusion = bulk::apply(
             context,
             &verb,
-            &verb.overrides(),
+            BatchTerms::new(&verb.overrides(), Some(&guards)),
             spec,
             self.chunk,
             run.pace,

@@ -109,7 +109,8 @@ async fn read_preview(
         ..new_operation_spec(context, action, &ActionReason::default())?
     };
 
-    let planned_verb = verbs::from_plan(context, &spec, &operation.selection).await?;
+    let planned_verb = verbs::from_plan(context, &spec, operation).await?;
+    let guards = verbs::guards_of_plan(context, action, operation)?;
     let plan = StoredPlan::new(id, action, operation)?;
     let verb = GuardedVerb {
         verb: planned_verb.as_ref(),
@@ -118,5 +119,5 @@ async fn read_preview(
             plan: Some(&plan),
         },
     };
-    Preview::for_remaining(context, &verb, id, &operation.selection).await
+    Preview::for_remaining(context, &verb, id, &guards).await
 }

@@ -6,6 +6,7 @@ use uuid::Uuid;
 
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::selection::PostponedArgs;
 use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::park::{ParkVerb, ResetFlag};
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
@@ -48,11 +49,18 @@ impl StreamParkArgs {
             ..WorkFilter::default()
         };
 
-        let verb = ParkVerb::new(FutureTime::none(), self.retention, self.reset, self.guards);
-        let items = SelectedItems::new(
+        let verb = ParkVerb::new(
+            context.operator()?,
+            FutureTime::none(),
+            self.retention,
+            self.reset,
+            self.guards,
+        );
+        let mut items = SelectedItems::new(
             verb.adjust_selection(MemberSelection::work_rows(filter)),
             json!({"quarantine": stream}),
         );
+        PostponedArgs::default().apply_to(context, &mut items)?;
         let conclusion = changes::run(context, &verb, &items, &self.change, &self.bulk).await?;
 
         context.console.note(

@@ -8,6 +8,7 @@ use uuid::Uuid;
 use super::park::resolve_stream;
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::selection::PostponedArgs;
 use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
@@ -34,6 +35,8 @@ pub struct StreamUnparkArgs {
     #[command(flatten)]
     rerun: RerunGuard,
     #[command(flatten)]
+    postponed: PostponedArgs,
+    #[command(flatten)]
     bulk: BulkArgs,
     #[command(flatten)]
     change: ChangeArgs,
@@ -44,15 +47,16 @@ impl StreamUnparkArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let stream = resolve_stream(context, self.id).await?;
         let verb = UnparkVerb::new(
-            context.operator()?,
+            self.postponed.to_releaser(context)?,
             self.cap,
             self.retention,
             self.guards.with_rerun(self.rerun),
         );
-        let items = SelectedItems::new(
+        let mut items = SelectedItems::new(
             MemberSelection::Quarantined(stream),
             json!({"release": stream}),
         );
+        self.postponed.apply_to(context, &mut items)?;
         changes::run(context, &verb, &items, &self.change, &self.bulk).await
     }
 }

@@ -187,6 +187,7 @@ pub struct ScheduleOccurrence {
 pub struct ParkedBy {
     pub operation_id: Uuid,
     pub actor: String,
+    pub role: String,
     pub reason: String,
     pub at: Instant,
     /// Whether the reader parked it. See [`RowFacts::recognize_own_park`].
@@ -234,17 +235,26 @@ pub struct RowFacts {
     pub wait: RowWait,
     /// The operation that parked the row, if whizbang did.
     pub parked_by: Option<ParkedBy>,
+    /// The parks under that one that still last, the newest first.
+    pub earlier_parks: Vec<ParkedBy>,
     /// A park that should still keep the row waiting, but doesn't (facts §18.5).
     pub lost_park: Option<ParkedBy>,
 }
 
 impl RowFacts {
-    /// Notes whether `operator` parked the row, and so has nobody to ask before changing it.
+    /// Notes whether only `operator` has parked the row, and so has nobody to ask before changing
+    /// it. Otherwise the other person's park is the one to show.
     pub fn recognize_own_park(&mut self, operator: &Operator, session_role: &str) {
-        if let Some((park, postponement)) =
-            self.parked_by.as_mut().zip(self.wait.postponement.as_ref())
-        {
-            park.is_own = operator.has_made(postponement, session_role);
+        let Some(last) = &mut self.parked_by else {
+            return;
+        };
+
+        let is_own = |park: &ParkedBy| operator.is(&park.actor, Some(&park.role), session_role);
+        if is_own(last) {
+            match self.earlier_parks.iter().find(|park| !is_own(park)) {
+                Some(colleagues) => *last = colleagues.clone(),
+                None => last.is_own = true,
+            }
         }
     }
 

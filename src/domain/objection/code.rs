@@ -88,6 +88,8 @@ pub enum ObjectionCode {
     GivenUp,
     #[strum(message = "Another session has removed them in the meantime.")]
     Gone,
+    #[strum(message = "This role can't read a table that shows whether they may run.")]
+    GrantMissing,
     #[strum(message = "They are on hold.")]
     Held,
     #[strum(message = "Their messages are back in their queues, and will run from there.")]
@@ -100,7 +102,7 @@ pub enum ObjectionCode {
     Locked,
     #[strum(message = "Some of their original values can't be restored.")]
     Lossy,
-    #[strum(message = "The service would send them in a form that receivers can't read.")]
+    #[strum(message = "The service's own retry would damage them, and `replay` avoids that.")]
     LossyRecovery,
     #[strum(message = "Their lines in the file are invalid.")]
     Malformed,
@@ -153,6 +155,8 @@ pub enum ObjectionCode {
     Parked,
     #[strum(message = "The service would dead-letter them even while they are parked.")]
     PastCap,
+    #[strum(message = "Someone has held, parked or promoted them.")]
+    Postponed,
     #[strum(message = "The service already has dead letters with these ids.")]
     Present,
     #[strum(message = "They have already been processed.")]
@@ -247,8 +251,10 @@ impl ObjectionCode {
         matches!(
             self,
             Self::Expectation
+                | Self::GrantMissing
                 | Self::Malformed
                 | Self::NotMoved
+                | Self::Postponed
                 | Self::PublishesRejected
                 | Self::SagaUnknown
                 | Self::ServerRefused

@@ -11,6 +11,7 @@ use std::fmt;
 use uuid::Uuid;
 
 pub use self::code::ObjectionCode;
+use super::postponement::Postponement;
 use crate::base::sentences::Sentences;
 
 /// A reason not to change an item, which is then refused unless the operator gave `flag`.
@@ -28,6 +29,8 @@ pub struct Objection {
     pub suggested_flag: Option<SuggestedFlag>,
     /// The objection no longer applies if this dead letter is part of the same change.
     pub lapses_with: Option<Uuid>,
+    /// The stop that the change must not end, if that is the objection.
+    pub stop: Option<Box<Postponement>>,
 }
 
 impl Objection {
@@ -41,6 +44,7 @@ impl Objection {
             narrow_flag: None,
             suggested_flag: None,
             lapses_with: None,
+            stop: None,
         }
     }
 
@@ -88,6 +92,15 @@ impl Objection {
         }
     }
 
+    /// Whether it is about an unknown order or a damaging retry, which are hazards only if the
+    /// change is what makes the message run.
+    pub fn is_about_retry(&self) -> bool {
+        matches!(
+            self.code,
+            ObjectionCode::OrderUnknown | ObjectionCode::LossyRecovery
+        )
+    }
+
     pub fn can_be_confirmed(&self) -> bool {
         self.narrow_flag.is_some()
     }
@@ -120,6 +133,14 @@ impl Objection {
             sentences.push(format!("{REMEDY_START}{flag}{REMEDY_END}"));
         }
         sentences
+    }
+
+    /// The sentence about many items. For a stop, it says whose that is.
+    pub fn describe_many(&self) -> String {
+        match &self.stop {
+            Some(stop) => format!("They were {}.", stop.describe_decision()),
+            None => self.about_many.to_owned(),
+        }
     }
 
     /// The warning for an operator who overrides the objection.

@@ -135,12 +135,14 @@ impl RejectedMessages {
             && others.all(|row| row.protected_by != Some(park));
 
         let (command, purpose) = if is_filter_exact {
-            let filter = command!("unpark --table outbox --error-matches '{LASTING_REJECTION}'");
+            let filter = command!(
+                "unpark --table outbox --error-matches '{LASTING_REJECTION}' --allow-lossy"
+            );
             (filter, "send the rest")
         } else if rest.len() <= MAX_LISTED_IDS {
             (unpark(rest), "send the rest")
         } else if is_whole_park {
-            let undo = command!("undo {park}");
+            let undo = command!("undo {park} --allow-lossy");
             (undo, "send the rest (this skips what has been sent)")
         } else {
             let first = unpark(&rest[..MAX_LISTED_IDS]);
@@ -246,7 +248,7 @@ fn name_receivers<'d>(destinations: impl Iterator<Item = &'d String>) -> String 
 
 fn unpark(rows: &[&ParkedRejection]) -> SuggestedCommand {
     let ids = join_ids(rows.iter().map(|row| row.message_id));
-    command!("unpark {ids} --table outbox")
+    command!("unpark {ids} --table outbox --allow-lossy")
 }
 
 fn join_ids(ids: impl Iterator<Item = Uuid>) -> String {

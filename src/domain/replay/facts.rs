@@ -77,9 +77,9 @@ pub struct ReplayDetails {
     pub overlong_column: Option<String>,
     /// The event that a projection item is about.
     pub event_id: Option<Uuid>,
-    pub postponement: Option<Postponement>,
-    /// The postponement that a hold has covered.
-    pub covered: Option<Postponement>,
+    /// What people have decided about it, the last decision first. Imports and reservations are
+    /// only steps towards a replay, and are left out.
+    pub postponements: Vec<Postponement>,
     /// The message that `dlq edit` sent in its place.
     pub edited_copy: Option<Uuid>,
     /// The message is in the work table already.

@@ -15,7 +15,7 @@ use crate::domain::objection::{Objection, ObjectionCode, SuggestedFlag};
 use crate::domain::recovery_policy::policy_for;
 use crate::domain::rerun::{
     self, AGAIN, ALLOW_LOSSY, ALLOW_OUT_OF_ORDER, MAX_INCARNATIONS, NEVER_STORED_REASONS,
-    RerunRoute, at_most_once_objection,
+    at_most_once_objection,
 };
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::WorkTable;
@@ -23,7 +23,7 @@ use crate::invocation::suggest::command;
 
 /// The flag that allows a dead letter that may belong to another service.
 pub const ASSUME_OWN: &str = "--assume-own";
-/// The flag that allows a dead letter that is held or was given up.
+/// The flag that allows a dead letter that was given up.
 const OVERRIDE_DISPOSITION: &str = "--override-disposition";
 
 /// The options and service properties that the objections depend on, besides the [`ReplayFacts`].
@@ -43,9 +43,6 @@ pub struct ReplayRules {
     pub follows_message: bool,
     /// The service sends, stores and runs the rows that it has leased together by their ids.
     pub sorts_by_id: bool,
-    /// Whether to refuse a dead letter that an operator holds. This is set if a filter selected it
-    /// without asking for held ones.
-    pub skip_held: bool,
     /// Whether the failures of an outage are excused from `max_incarnations`.
     pub includes_outage: bool,
     /// Whether the replay has `--rate 1/s`.
@@ -78,11 +75,7 @@ pub fn objections(
     objections.extend(guarantee_objections(facts, restoration, rules));
 
     let (later_ran, evidence) = &facts.later_ran;
-    objections.extend(rerun::out_of_order_objection(
-        *later_ran,
-        evidence,
-        RerunRoute::Replay,
-    ));
+    objections.extend(rerun::out_of_order_objection(*later_ran, evidence));
     objections
 }
 
@@ -146,17 +139,6 @@ fn state_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection>
     if let Some(other) = recovered_successor(facts, rules) {
         let message = format!("the message has since been recovered from dead letter {other}");
         return Some(Objection::new(ObjectionCode::Recovered, message));
-    }
-
-    if rules.skip_held
-        && let Some(hold) = &facts.details.postponement
-        && hold.kind.is_lasting_hold()
-    {
-        return Some(Objection::unless(
-            OVERRIDE_DISPOSITION,
-            ObjectionCode::Held,
-            hold.to_warning(None)?.about_one,
-        ));
     }
 
     let given_up =

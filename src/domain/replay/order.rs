@@ -30,6 +30,11 @@ impl LaterRan {
         matches!(self, Self::Yes | Self::Leased)
     }
 
+    pub fn from_recorded(name: &str) -> Option<Self> {
+        let all = [Self::Yes, Self::No, Self::Unknown, Self::Unordered];
+        all.into_iter().find(|it| it.name() == name)
+    }
+
     /// The name used in the audit log.
     pub const fn name(self) -> &'static str {
         match self {

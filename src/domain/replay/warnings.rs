@@ -7,7 +7,6 @@ use super::placement::StreamPlacement;
 use super::restore::ColumnRestoration;
 use crate::base::sentences::Sentences;
 use crate::domain::objection::{Warning, WarningKind};
-use crate::domain::postponement::PostponementKind;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
 
@@ -37,8 +36,6 @@ pub fn warnings(
              default).",
         ));
     }
-    warnings.extend(postponement_warning(details));
-    warnings.extend(details.covered.as_ref().and_then(|it| it.to_warning(None)));
     if is_kind_assumed {
         warnings.push(assumed_kind_warning(facts).minor());
     }
@@ -74,15 +71,6 @@ pub fn warnings(
     }
 
     warnings
-}
-
-/// Names whoever has postponed the dead letter, unless that was only a step towards this replay.
-pub fn postponement_warning(details: &ReplayDetails) -> Option<Warning> {
-    let postponement = details.postponement.as_ref()?;
-    if [PostponementKind::Imported, PostponementKind::Reserved].contains(&postponement.kind) {
-        return None;
-    }
-    postponement.to_warning(None)
 }
 
 fn assumed_kind_warning(facts: &ReplayFacts) -> Warning {

@@ -106,24 +106,28 @@ pub struct MessageSagas {
 
 impl MessageSagas {
     /// Adds the sagas' objections and warnings to the message's item in a plan.
-    ///
-    /// People give the flag for harmless messages, such as a receipt. So a filter never lets a
-    /// message run whose place a compensation has taken.
     pub fn add_to<F>(&self, item: &mut PlannedItem<F>, is_selected_by_filter: bool) {
-        let message_id = item.target.as_ref().map(|target| target.message_id);
-        let object = |compensation: &RecordedCompensation| {
-            let is_replaced = message_id.is_some_and(|id| compensation.message_ids.contains(&id));
-            compensation.objection(is_selected_by_filter && is_replaced)
-        };
+        self.add_compensation_to(item, is_selected_by_filter);
 
         let compensation = self.compensation.as_ref();
         let configured = self.configured.iter();
         let others = configured.filter(|saga| !compensation.is_some_and(|made| made.is_of(saga)));
-
-        item.objections.extend(compensation.map(object));
         item.objections
             .extend(others.filter_map(MessageSaga::objection));
         item.warnings.extend(self.warnings.iter().cloned());
+    }
+
+    /// Adds only the objection of a recorded compensation.
+    ///
+    /// People give the flag for harmless messages, such as a receipt. So a filter never lets a
+    /// message run whose place a compensation has taken.
+    pub fn add_compensation_to<F>(&self, item: &mut PlannedItem<F>, is_selected_by_filter: bool) {
+        if let Some(compensation) = &self.compensation {
+            let message_id = item.target.as_ref().map(|target| target.message_id);
+            let is_replaced = message_id.is_some_and(|id| compensation.message_ids.contains(&id));
+            item.objections
+                .push(compensation.objection(is_selected_by_filter && is_replaced));
+        }
     }
 }
 

@@ -243,17 +243,12 @@ async fn count_damaged(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
         "waiting message was damaged by the service's retry",
         "waiting messages were damaged by the service's retry",
     );
-    let repair = if count > 0 && damage::is_replay_harmless(tx, &cache.options.reader).await? {
-        let replay = command!("{REPLAY_DAMAGED}").for_service(tx.capabilities().service.as_str());
-        format!(
-            "Right after the `promote`, run {replay}, even if the broker is still down. The \
-             manual's page {REPAIR_PAGE} has all the steps."
-        )
-    } else {
-        format!("A replay has to follow at once, so first read the manual's page {REPAIR_PAGE}.")
-    };
-    let remedy =
-        format!("Receivers can't read them, so promote them before they are sent. {repair}");
+    let replay = command!("{REPLAY_DAMAGED}").for_service(tx.capabilities().service.as_str());
+    let remedy = format!(
+        "Receivers can't read them, so promote them before they are sent. Right after the \
+         `promote`, run {replay}, even if the broker is still down. The manual's page \
+         {REPAIR_PAGE} has all the steps."
+    );
     Ok(reading(
         count,
         was_requested,

@@ -20,6 +20,8 @@ const TRUNCATION_NOTE: &[u8] = b"\nThe rest is not shown. Run the command in a s
 /// Everything that a change asks before it runs. Submitting the form confirms the change.
 #[derive(Clone, Debug, Default)]
 pub struct ConsentForm {
+    /// Whether it only settles what the change includes, so that its confirmation is yet to come.
+    pub is_preliminary: bool,
     pub asks_reason: bool,
     /// The alternatives to choose from. This is empty if there is no choice to make.
     pub options: Vec<ConsentOption>,

@@ -301,26 +301,23 @@ impl HeldSagaMessages {
             ids,
         } in self.holds
         {
-            let released = match undo::UndoSettings::new(operation, action) {
-                Some(settings) => {
-                    // Undoing the hold must restore these messages even if their streams have
-                    // earlier dead letters.
-                    let release = UndoVerb::new(undo::UndoSettings {
-                        checks_earlier_letters: false,
-                        ..settings
-                    });
-                    let parent = OperationSpec {
-                        operation_id: parent,
-                        ..spec.clone()
-                    };
-                    apply_as_part(context, &release, ids, &parent)
-                        .await
-                        .map(drop)
-                }
-                None => Err(Error::bug(format!("'{}' cannot be undone", action.name()))),
+            let release = async {
+                let settings = undo::UndoSettings::new(operation, action);
+                let settings = settings
+                    .ok_or_else(|| Error::bug(format!("'{}' cannot be undone", action.name())))?;
+                let settings = undo::UndoSettings {
+                    is_release_of_repair: true,
+                    ..settings
+                };
+                let parent = OperationSpec {
+                    operation_id: parent,
+                    ..spec.clone()
+                };
+                let verb = UndoVerb::new(settings, context)?;
+                apply_as_part(context, &verb, ids, &parent).await
             };
 
-            if let Err(error) = released {
+            if let Err(error) = release.await {
                 context.console.warn(&format!(
                     "the saga's messages are still held ({}); run {} to release them",
                     error.message_with_causes(),
@@ -379,6 +376,7 @@ async fn hold_rows(
             accept_deletion: true,
         };
         let park = ParkVerb::new(
+            context.operator()?,
             FutureTime::none(),
             retention,
             ResetFlag::default(),

@@ -10,6 +10,7 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::domain::change::Actor;
 use crate::domain::recorded::Recorded;
+use crate::domain::replay::order::LaterRan;
 use crate::domain::tables::{ItemTable, WorkTable};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -20,7 +21,7 @@ use crate::store::service::writes::undo::{fetch_ordinals, items_query};
 queries! {
     ITEMS = [include_str!("undo/items.sql")];
     LAST_CHANGE = [
-        "SELECT last.id, last.is_older, last.job, (", include_str!("undo/unfinished.sql"), ") AS unfinished",
+        "SELECT last.id, last.is_older, last.job, last.partly_undone, (", include_str!("undo/unfinished.sql"), ") AS unfinished",
         "FROM (SELECT) AS one LEFT JOIN (", include_str!("undo/last_change.sql"),
         ") AS last ON true"
     ];
@@ -52,6 +53,12 @@ pub struct DoneItem {
     pub has_image: bool,
     /// Whether the record has the dead letter's state after the change.
     pub has_dead_letter_after_image: bool,
+    /// Whether the decision also applied to older dead letters of the message.
+    pub has_older: bool,
+    /// The older dead letters that a replay has given up.
+    pub superseded: Vec<Uuid>,
+    /// Whether newer messages had run, if the operation has requeued the message.
+    pub later_ran: Option<LaterRan>,
     /// The time for which the operation scheduled the row.
     pub scheduled_after: Option<Instant>,
     /// The recorded changes to other tables.
@@ -68,6 +75,7 @@ impl FromRow<'_, PgRow> for DoneItem {
         } else {
             &work_table
         };
+        let later_ran: Option<&str> = row.try_get("later_ran")?;
         let is_row: bool = row.try_get("is_row")?;
 
         Ok(Self {
@@ -85,6 +93,9 @@ impl FromRow<'_, PgRow> for DoneItem {
             later_replay: row.try_get("later_replay")?,
             has_image: row.try_get("has_image")?,
             has_dead_letter_after_image: row.try_get("has_left")?,
+            has_older: row.try_get("has_older")?,
+            superseded: row.try_get("superseded")?,
+            later_ran: later_ran.and_then(LaterRan::from_recorded),
             scheduled_after: row.try_get("scheduled_after")?,
             side_effects: row.try_get("side_effects")?,
             row_before: if is_row {
@@ -133,6 +144,8 @@ pub struct LastChange {
     pub is_older: Option<bool>,
     /// The unattended runbook of which it is a step.
     pub job: Option<String>,
+    /// The actor's last change, if an undo has left some of its items.
+    pub partly_undone: Option<Uuid>,
     /// The actor's last operation that is still waiting or was interrupted.
     pub unfinished: Option<Uuid>,
 }

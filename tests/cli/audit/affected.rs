@@ -172,7 +172,10 @@ async fn a_purge_hides_neither_damage_nor_a_later_failure(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox().source(damaged)).await;
     db.insert(DeadLetter::outbox().source(failed)).await;
 
-    let retry = change(&db, &format!("dlq retry-by-service {letter}"));
+    let retry = change(
+        &db,
+        &format!("dlq retry-by-service {letter} --allow-lossy --allow-unknown-order"),
+    );
     db.execute(&format!("SELECT recover_dead_letter('{letter}')"))
         .await;
     change(&db, &format!("replay {failed} --allow-unknown-order"));
@@ -192,7 +195,10 @@ async fn a_purge_hides_neither_damage_nor_a_later_failure(db: TestDatabase) {
 #[suite::test(era(EPlus))]
 async fn a_message_that_the_service_discarded_has_not_run(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_in_era_e()).await;
-    let retry = change(&db, &format!("dlq retry-by-service {letter}"));
+    let retry = change(
+        &db,
+        &format!("dlq retry-by-service {letter} --allow-unknown-order"),
+    );
     db.execute(&format!(
         "SELECT mark_dead_letter_discarded('{letter}', 'auto-discarded: its subsystem is off')"
     ))

@@ -103,7 +103,10 @@ async fn a_list_shows_what_was_undone(db: TestDatabase) {
     change_dead_letter(&db, "hold", kept, &[]);
 
     let undo = ["undo", &undone, "--reason", "a mistake", "--yes"];
-    Whizbang::new(&db).args(undo).run().expect_status(0);
+    let undo = Whizbang::new(&db).args(undo);
+    undo.args(["--allow-lossy", "--allow-unknown-order"])
+        .run()
+        .expect_status(0);
 
     let list = audit(&db, &["list", "-o", "json"]).expect_status(0).json();
     let action_and_undone = |row: &Value| (row["action"].clone(), row["undone"].clone());

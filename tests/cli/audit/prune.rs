@@ -352,7 +352,7 @@ async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {
     .await;
 
     run_change(&db, &["dlq", "hold", "--type", "Bulk.*", "--chunk", "7"]).expect_status(0);
-    let planned = operation(&plan(&db, &["dlq", "give-up", "--type", "Bulk.*"]));
+    let planned = operation(&plan(&db, &["dlq", "give-up", "--status", "on-hold"]));
     run_change(&db, &["operation", "cancel", &planned]).expect_status(0);
     db.execute("DELETE FROM wh_dead_letters").await;
     backdate_operations(&db).await;

@@ -87,7 +87,8 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
                 .leased_by(gone, "-1m")
         };
 
-        let shown = change_and_diff(&db, &["retry", "--reset-attempts"], db.insert(row()).await);
+        let retry = ["retry", "--reset-attempts", "--include-postponed"];
+        let shown = change_and_diff(&db, &retry, db.insert(row()).await);
         let names: BTreeSet<&str> = shown
             .iter()
             .map(|change| change.split(':').next().unwrap())
@@ -103,7 +104,11 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
         // With few attempts the row keeps its own failure reason, so no column changes.
         let id = db.insert(row().attempts(1).failures(1)).await;
         assert_eq!(
-            change_and_diff(&db, &["promote", "--generation", "g"], id),
+            change_and_diff(
+                &db,
+                &["promote", "--generation", "g", "--include-postponed"],
+                id
+            ),
             [""; 0],
             "{table:?}"
         );

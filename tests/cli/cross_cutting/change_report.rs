@@ -130,7 +130,10 @@ async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
 
 #[suite::test(any_era)]
 async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
-    let parked = db.insert(Row::outbox().parked()).await.to_string();
+    let parked = db.insert(Row::outbox()).await.to_string();
+    change_command(&db, &["park", &parked, "--yes"])
+        .run()
+        .expect_status(0);
     let waiting = insert_waiting_row(&db).await;
     let unknown = Uuid::from_u128(1).to_string();
     let run = |extra_args: &[&str]| -> Output {

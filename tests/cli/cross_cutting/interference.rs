@@ -61,6 +61,7 @@ async fn a_hold_during_the_prompt_stops_a_replay_by_id(db: TestDatabase) {
 
     // An operator who has seen the hold may replay it, whatever happens to other dead letters.
     let other = insert_letter(&db).await;
+    let replay = format!("{replay} --include-postponed");
     confirm_after(&db, &replay, &format!("dlq hold {other}")).expect_status(0);
     assert_eq!(count_changes(&db, id).await, 1);
 }
@@ -156,7 +157,8 @@ async fn the_chunks_that_a_colleague_committed_before_the_preview_do_not_count(d
         .await;
 
     let resume = format!("operation resume {hold}");
-    confirm_after(&db, &format!("replay {held}"), &resume).expect_status(0);
+    let replay = format!("replay {held} --include-postponed");
+    confirm_after(&db, &replay, &resume).expect_status(0);
 }
 
 /// Stores Maria's plan for a change, and returns the command that applies it.
@@ -181,11 +183,11 @@ async fn a_stored_plan_skips_only_what_a_colleague_has_set_aside(db: TestDatabas
 
     let replay =
         format!("replay {held} {released} {held_again} {noted} {held_by_planner} {held_before}");
-    let apply = store_plan(&db, &replay).await;
+    let apply = store_plan(&db, &format!("{replay} --include-postponed")).await;
     run_as_colleague(&db, &format!("dlq hold {held} {released} {held_again}"));
-    run_as_colleague(&db, &format!("dlq unhold {held_again}"));
+    run_as_colleague(&db, &format!("dlq unhold {held_again} --allow-lossy"));
     run_as_colleague(&db, "undo");
-    run_as_colleague(&db, &format!("dlq unhold {released}"));
+    run_as_colleague(&db, &format!("dlq unhold {released} --allow-lossy"));
     run_as_colleague(&db, &format!("dlq note {held} {noted} checked"));
     let own_hold = command(&db, "maria", &format!("dlq hold {held_by_planner} --yes"));
     own_hold.run().expect_status(0);

@@ -99,8 +99,14 @@ const ARGUMENTS: &[(&str, &str)] = &[
     ("dlq hold", "DEAD CHANGE"),
     ("dlq campaigns", ""),
     ("dlq import", "FILE CHANGE"),
-    ("dlq unhold", "DEAD CHANGE"),
-    ("dlq retry-by-service", "DEAD CHANGE"),
+    (
+        "dlq unhold",
+        "DEAD --allow-lossy --allow-unknown-order CHANGE",
+    ),
+    (
+        "dlq retry-by-service",
+        "DEAD --allow-lossy --allow-unknown-order CHANGE",
+    ),
     ("replay", "DEAD --allow-lossy --allow-out-of-order CHANGE"),
     (
         "replay",
@@ -128,7 +134,10 @@ const ARGUMENTS: &[(&str, &str)] = &[
         "dlq edit",
         "EDITED --body - --allow-lossy --allow-out-of-order CHANGE",
     ),
-    ("dlq sweep", "--generation g CHANGE"),
+    (
+        "dlq sweep",
+        "--generation g --allow-lossy --allow-unknown-order CHANGE",
+    ),
     ("dlq purge", "--older-than 1d CHANGE"),
     ("dlq restore", "PURGED CHANGE"),
     ("promote", "ROW CHANGE"),

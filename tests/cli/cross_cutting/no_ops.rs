@@ -103,14 +103,19 @@ async fn every_change_by_filter_succeeds_a_second_time(db: TestDatabase) {
         &["park"],
         &["unpark"],
         &["dlq", "hold"],
-        &["dlq", "unhold"],
+        &["dlq", "unhold", "--allow-lossy"],
         &["dlq", "give-up"],
         &["dlq", "hold", "--override-disposition"],
-        &["replay", "--override-disposition"],
+        &["replay", "--status", "on-hold"],
     ];
 
     for words in commands {
-        let words = [words, &["--all"]].concat();
+        let all: &[&str] = if words.contains(&"--status") {
+            &[]
+        } else {
+            &["--all"]
+        };
+        let words = [words, all].concat();
         assert_eq!(
             matched_and_done(run_change(&db, &words)),
             json!([1, 1]),

@@ -112,9 +112,18 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     let event = db.insert(Row::stored_event(Uuid::now_v7(), 1)).await;
     let instance = db.insert(Row::gone_instance()).await;
     let schedule = db.insert(Row::schedule(1)).await;
-    change(&db, &["retry", &row.to_string(), "--at", "+2h"])
-        .run()
-        .expect_status(0);
+    change(
+        &db,
+        &[
+            "retry",
+            &row.to_string(),
+            "--at",
+            "+2h",
+            "--include-postponed",
+        ],
+    )
+    .run()
+    .expect_status(0);
 
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
@@ -252,10 +261,8 @@ async fn a_verb_names_the_row_that_a_projection_has_of_an_event(db: TestDatabase
 #[suite::test(any_era)]
 async fn ids_of_a_change_are_those_that_were_changed(db: TestDatabase) {
     let good = db.insert(Row::outbox()).await.to_string();
-    let done = db
-        .insert(WorkTable::Outbox.row().parked())
-        .await
-        .to_string();
+    let done = db.insert(WorkTable::Outbox.row()).await.to_string();
+    change(&db, &["park", &done]).run().expect_status(0);
     let unknown = Uuid::now_v7().to_string();
     let args = |last| {
         [

@@ -403,7 +403,7 @@ async fn undoing_a_promote_needs_a_flag_once_its_followers_have_run(db: TestData
     let head = db.insert(Row::outbox().stream(stream).at("-3m")).await;
     let follower = db.insert(Row::outbox().stream(stream).at("-2m")).await;
     db.insert(Row::outbox().stream(stream).at("-1m")).await;
-    expect_done(&db, &["undo", &promote(&db, head)]);
+    expect_done(&db, &["undo", &promote(&db, head), "--allow-unknown-order"]);
 
     let promoted = promote(&db, head);
     db.execute(&format!(

@@ -109,14 +109,18 @@ async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {
         let operation =
             assert_rolls_back_then_succeeds(&db, died, &["promote", "--generation", "1", &id])
                 .await;
-        assert_rolls_back_then_succeeds(&db, inserted, &["operation", "undo", &operation]).await;
+        let undo = ["operation", "undo", &operation, "--allow-unknown-order"];
+        assert_rolls_back_then_succeeds(&db, inserted, &undo).await;
         assert_rolls_back_then_succeeds(&db, died, &["promote", "--generation", "1", &id]).await;
         assert_rolls_back_then_succeeds(&db, decided, &["dlq", "note", &id, "seen"]).await;
-        assert_rolls_back_then_succeeds(&db, decided, &["dlq", "unhold", &id]).await;
+        let overrides = ["--allow-unknown-order", "--allow-lossy"];
+        let unhold = [&["dlq", "unhold", &id][..], &overrides].concat();
+        assert_rolls_back_then_succeeds(&db, decided, &unhold).await;
 
         let operation =
             assert_rolls_back_then_succeeds(&db, decided, &["dlq", "give-up", &id]).await;
-        assert_rolls_back_then_succeeds(&db, decided, &["operation", "undo", &operation]).await;
+        let undo = [&["operation", "undo", &operation][..], &overrides].concat();
+        assert_rolls_back_then_succeeds(&db, decided, &undo).await;
         assert_rolls_back_then_succeeds(&db, decided, &["dlq", "hold", &id]).await;
         if table == WorkTable::Inbox && db.era() >= Era::E {
             continue;

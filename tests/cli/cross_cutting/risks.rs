@@ -78,12 +78,12 @@ async fn each_verb_shows_the_same_risks_for_1_3_and_600_items() {
         ("promote --give-up", &[Overtaken, GivenUp]),
         ("undo", &[]),
         (
-            "promote --let-service-recover --failure-reason TransportException",
+            "promote --let-service-recover --allow-out-of-order --failure-reason TransportException",
             &[Overtaken, GivenUpLater],
         ),
         ("undo", &[]),
         (
-            "promote --let-service-recover --failure-reason ValidationError",
+            "promote --let-service-recover --allow-out-of-order --failure-reason ValidationError",
             &[Overtaken, NoRetriesLeft],
         ),
         ("undo", &[]),
@@ -91,8 +91,8 @@ async fn each_verb_shows_the_same_risks_for_1_3_and_600_items() {
         ("promote", &[Overtaken]),
         ("undo", &[NoInstance]),
         ("promote", &[Overtaken]),
-        ("dlq hold", &[]),
-        ("dlq give-up", &[GivenUp]),
+        ("dlq hold --status promoted", &[]),
+        ("dlq give-up --status on-hold", &[GivenUp]),
         ("undo", &[]),
         (
             "replay --status on-hold --allow-unknown-order",
@@ -106,7 +106,7 @@ async fn each_verb_shows_the_same_risks_for_1_3_and_600_items() {
 
         for (verb, risks) in changes {
             let line = match verb {
-                "undo" => format!("undo --max-items {count}"),
+                "undo" => format!("undo --max-items {count} --allow-unknown-order"),
                 _ => format!("{verb} --type Shop.Head --expect {count}"),
             };
             for flag in ["--dry-run", "--yes"] {

@@ -64,7 +64,8 @@ async fn a_single_change_takes_few_round_trips() {
         );
         count("undo of the last change", 40, &["undo"]);
         let promoted = count("promote", 40, &promote);
-        count("undo of a promote", 40, &["undo", &promoted]);
+        let undo = ["undo", &promoted, "--allow-unknown-order"];
+        count("undo of a promote", 40, &undo);
         count("promote", 40, &promote);
         let replayed = count("replay", 40, &["replay", &id, "--allow-out-of-order"]);
         count("undo of a replay", 40, &["undo", &replayed]);

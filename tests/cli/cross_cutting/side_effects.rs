@@ -120,7 +120,7 @@ async fn undoing_a_promote_keeps_collective_progress(db: TestDatabase) {
     let promoted = promote(&db, item);
     assert_eq!(fetch_progress(&db).await.as_array().unwrap().len(), 3);
 
-    expect_done(&db, &["undo", &promoted]);
+    expect_done(&db, &["undo", &promoted, "--allow-unknown-order"]);
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 

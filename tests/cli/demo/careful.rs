@@ -67,18 +67,15 @@ fn the_answer_stays_in_view_and_the_advice_is_the_same_everywhere() {
 }
 
 #[suite::test]
-fn a_dry_run_prints_the_unattended_command_for_the_safe_answer() {
+fn a_dry_run_names_the_flags_that_replay_only_what_is_safe() {
     let demo = start();
     let piped = demo.run_on_profile(&["replay", "--group", "60eb09a6", "--dry-run"]);
-    piped.assert_stderr_contains("301 messages");
-    piped.assert_stderr_contains("141 whose order is unknown");
+    piped.assert_stderr_contains("160 would be replayed, 141 skipped");
 
-    let preview = on_terminal(&demo, "replay --group 60eb09a6 --dry-run").stdout;
-    let (_, step) = preview.split_once("Next:  whizbang ").unwrap();
-    let (command, _) = step.split_once("'..'").unwrap();
-    let command = command.replace('\n', "");
-
-    let words = command.split_whitespace().chain(["safe", "-o", "json"]);
+    let (_, needs) = piped.stderr.split_once("The real run needs ").unwrap();
+    let (flags, _) = needs.split_once('.').unwrap();
+    let command = format!("replay --group 60eb09a6 {flags} --reason safe -o json");
+    let words = command.split(' ');
     let replayed = demo.run_on_profile(&Vec::from_iter(words)).expect_status(3);
     assert_eq!(replayed.json()["summary"]["done"], 160);
 }
@@ -94,8 +91,15 @@ fn a_promoted_message_is_not_called_on_hold_but_that_status_still_selects_it() {
         .run_on_profile(&["message", "show", "9763fc6e", "-o", "ids"])
         .stdout;
     let head = parked.trim();
-    demo.run_on_profile(&["promote", head, "--yes", "--reason", "r"])
-        .expect_status(0);
+    demo.run_on_profile(&[
+        "promote",
+        head,
+        "--include-postponed",
+        "--yes",
+        "--reason",
+        "r",
+    ])
+    .expect_status(0);
 
     assert_eq!(list("promoted").lines().count(), 1);
     assert_eq!(list("on-hold").lines().count(), 3);
@@ -107,14 +111,21 @@ fn a_promoted_message_is_not_called_on_hold_but_that_status_still_selects_it() {
 fn a_hold_keeps_a_promoted_message_out_of_a_replay_by_filter() {
     let demo = start();
     let run = |line: &str| demo.run_on_profile(&Vec::from_iter(line.split(' ')));
-    let replay_count =
-        || run("replay --all --dry-run -o json").json()["summary"]["matched"].as_u64();
-    let before = replay_count();
+    let replay_count = |filter: &str| {
+        let preview = run(&format!("replay {filter} --dry-run -o json")).json();
+        preview["summary"]["matched"].as_u64().unwrap()
+    };
+    let counts = || ["--all", "--status promoted"].map(replay_count);
+    let [before, _] = counts();
 
     let head = run("message show 9763fc6e -o ids").stdout;
-    run(&format!("promote {} --yes --reason r", head.trim())).expect_status(0);
-    assert!(replay_count() > before);
+    run(&format!(
+        "promote {} --include-postponed --yes --reason r",
+        head.trim()
+    ))
+    .expect_status(0);
+    assert_eq!(counts(), [before, 1]);
 
     run("dlq hold --status promoted --yes --reason r").expect_status(0);
-    assert_eq!(replay_count(), before);
+    assert_eq!(counts(), [before, 0]);
 }

@@ -118,6 +118,7 @@ async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
             "dlq",
             "release-cohort",
             ERROR,
+            "--allow-unknown-order",
             "--allow-lossy",
             "--reason",
             "r",

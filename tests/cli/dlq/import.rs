@@ -51,13 +51,13 @@ async fn csv_round_trips_exactly(db: TestDatabase) {
     let count: i64 = db.scalar("SELECT count(*) FROM wh_dead_letters").await;
     for more in [&[][..], &["--chunk", "1", "--max-items", "50"]] {
         delete_dead_letters(&db).await;
-        let args = [&["--as-they-were", "--yes"], more].concat();
+        let args = [&["--as-they-were", "--allow-lossy", "--yes"], more].concat();
         let done = import(&db, &csv, &args).expect_status(0);
         assert_eq!(done.json()["summary"]["done"], count);
         assert_eq!(db.checksum_wh_tables().await, before, "{more:?}");
     }
 
-    let again = import(&db, &csv, &["--as-they-were", "--yes"]).expect_status(6);
+    let again = import(&db, &csv, &["--as-they-were", "--allow-lossy", "--yes"]).expect_status(6);
     assert_eq!(again.json()["summary"]["skipped"], count);
 
     // Errors are reported with their line number before anything changes.
@@ -127,7 +127,8 @@ async fn an_export_round_trips_exactly(db: TestDatabase) {
     let lines = export(&db);
     delete_dead_letters(&db).await;
 
-    let output = import(&db, &lines, &["--yes", "--as-they-were"]).expect_status(0);
+    let output =
+        import(&db, &lines, &["--yes", "--as-they-were", "--allow-lossy"]).expect_status(0);
     assert_eq!(output.json()["summary"]["done"], 3);
     assert_eq!(db.checksum_wh_tables().await, before);
     assert_eq!(export(&db), lines);
@@ -347,11 +348,20 @@ async fn a_large_import_is_one_operation_of_several_chunks(db: TestDatabase) {
         .take(3)
         .map(|line| format!("{line}\n"))
         .collect();
-    import(&db, &first_lines, &["--yes", "--as-they-were"]).expect_status(0);
+    import(
+        &db,
+        &first_lines,
+        &["--yes", "--as-they-were", "--allow-lossy"],
+    )
+    .expect_status(0);
 
-    let output = import(&db, &lines, &["--yes", "--as-they-were", "--chunk", "2"])
-        .expect_status(3)
-        .json();
+    let output = import(
+        &db,
+        &lines,
+        &["--yes", "--as-they-were", "--allow-lossy", "--chunk", "2"],
+    )
+    .expect_status(3)
+    .json();
     let summary = &output["summary"];
     assert_eq!(
         [

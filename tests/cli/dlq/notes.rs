@@ -31,9 +31,21 @@ async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatab
     };
 
     run(&["promote", &message, "--generation", "1"]);
-    run(&["dlq", "unhold", &message]);
+    run(&[
+        "dlq",
+        "unhold",
+        &message,
+        "--allow-unknown-order",
+        "--allow-lossy",
+    ]);
     run(&["dlq", "hold", &message]);
-    run(&["dlq", "retry-by-service", &message]);
+    run(&[
+        "dlq",
+        "retry-by-service",
+        &message,
+        "--allow-unknown-order",
+        "--allow-lossy",
+    ]);
     run(&["dlq", "note", &message, "they answered"]);
 
     let source: Uuid = message.parse().unwrap();

@@ -65,6 +65,7 @@ async fn a_message_that_maintenance_settled_does_not_count_as_handled() {
 
     Whizbang::new(&db)
         .args(["dlq", "retry-by-service", &id, "--reason", "r", "--yes"])
+        .args(["--allow-unknown-order"])
         .run()
         .expect_status(0);
 

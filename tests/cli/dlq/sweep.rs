@@ -87,16 +87,31 @@ async fn a_sweep_has_the_same_result_as_that_of_the_service(db: TestDatabase) {
             "SELECT reset_dead_letters_for_generation('{NEXT}')"
         ))
         .await;
-    let dry_run = sweep(&db, &["--dry-run"]).expect_status(0).json()["summary"].clone();
+    let dry_run = sweep(
+        &db,
+        &["--dry-run", "--allow-unknown-order", "--allow-lossy"],
+    )
+    .expect_status(0)
+    .json()["summary"]
+        .clone();
     assert_eq!(
         (&dry_run["matched"], &dry_run["ready"]),
         (&json!(released), &json!(released))
     );
     assert_eq!(before, fetch_dead_letters(&db).await);
 
-    let output = sweep(&db, &["--yes", "--chunk", "4"]).expect_status(0);
+    let output = sweep(
+        &db,
+        &[
+            "--yes",
+            "--chunk",
+            "4",
+            "--allow-unknown-order",
+            "--allow-lossy",
+        ],
+    )
+    .expect_status(0);
     assert_eq!(output.json()["summary"]["done"], released);
-    output.assert_stderr_contains("whizbang replay ");
     assert_eq!(
         fetch_dead_letters(&db).await,
         fetch_dead_letters(&other).await
@@ -145,7 +160,15 @@ async fn a_sweep_takes_only_what_matches_the_filter(db: TestDatabase) {
     )
     .await;
 
-    let filter = ["--type", "Ours.*", "--died-under", "old", "--yes"];
+    let filter = [
+        "--type",
+        "Ours.*",
+        "--died-under",
+        "old",
+        "--yes",
+        "--allow-unknown-order",
+        "--allow-lossy",
+    ];
     assert_eq!(
         sweep(&db, &filter).expect_status(0).json()["summary"]["matched"],
         1
@@ -184,7 +207,9 @@ async fn what_the_service_would_run_twice_is_not_swept(db: TestDatabase) {
 async fn a_planned_sweep_is_applied_later(db: TestDatabase) {
     let id = db.insert(DeadLetter::inbox()).await;
     let held = db.insert(DeadLetter::inbox()).await;
-    let plan = sweep(&db, &["--plan-only"]).expect_status(0).json();
+    let plan = sweep(&db, &["--plan-only", "--allow-lossy"])
+        .expect_status(0)
+        .json();
     let operation = plan["summary"]["operation_id"].as_str().unwrap();
     db.execute(&format!(
         "UPDATE wh_dead_letters SET operator_disposition = 2 WHERE dead_letter_id = '{held}'"

@@ -115,6 +115,6 @@ async fn promoted_messages_with_random_ids_keep_their_order() {
         assert_eq!(refusal_code(&db, before[later]).unwrap(), "out-of-order");
     }
     change(&db, &format!("replay {}", before[0])).expect_status(0);
-    change(&db, "replay --all --expect 149").expect_status(0);
+    change(&db, "replay --status promoted --expect 149").expect_status(0);
     assert_eq!(fetch_queue().await, before);
 }

@@ -48,7 +48,7 @@ async fn a_refused_replay_ends_with_the_command_that_includes_earlier_messages(d
 
     let refusal = change(&db, &format!("replay {} --max-items 1", messages[1])).expect_status(6);
     let preview = read(&db, refusal.next_steps()[0]).expect_status(0);
-    preview.assert_stderr_contains("promoted by");
+    preview.assert_stdout_contains("promoted by");
     Screens::new().add(&refusal);
     follow_last_step(&db, &refusal).expect_status(0);
 
@@ -61,9 +61,7 @@ async fn a_refused_replay_ends_with_the_command_that_includes_earlier_messages(d
 #[suite::test(any_era)]
 async fn a_suggestion_never_replays_a_message_that_is_on_hold(db: TestDatabase) {
     let messages = promote_stream(&db).await;
-    for verb in ["unhold", "hold"] {
-        change(&db, &format!("dlq {verb} {} --actor hana", messages[0])).expect_status(0);
-    }
+    change(&db, &format!("dlq hold {} --actor hana", messages[0])).expect_status(0);
 
     for message in [messages[0], messages[2]] {
         let refusal = change(&db, &format!("replay {message}")).expect_status(6);

@@ -116,9 +116,10 @@ async fn an_old_event_keeps_its_place_when_it_is_unparked(db: TestDatabase) {
     );
     db.execute(&park).await;
 
-    let unpark = run_change(&db, &format!("unpark {first}")).expect_status(0);
+    let unpark = run_change(&db, &format!("unpark {first} --include-postponed")).expect_status(0);
 
-    assert_eq!(unpark.json()["data"][0]["warnings"], json!([]));
+    let warnings = &unpark.json()["data"][0]["warnings"];
+    assert_eq!(*warnings, json!(["It was parked by an operator."]));
     assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
 }
 

@@ -251,6 +251,13 @@ async fn a_role_is_told_what_a_newer_service_needs(db: TestDatabase) {
 
     let before = db.checksum_wh_tables().await;
     let args = ["replay", "--assume-own", "--allow-out-of-order", &letter];
+
+    // A check can't read its table, so the replay doesn't get as far as writing.
+    let unchecked = change_as(&db, &url, &args).expect_status(6);
+    unchecked.assert_stdout_contains("wh_stream_purge_markers");
+    let grant = unchecked.stdout.split('`').nth(1).unwrap();
+    psql(&db, grant).expect_status(0);
+
     let refused = change_as(&db, &url, &args).expect_status(9);
     let missing = format!("GRANT USAGE ON SEQUENCE {SCHEMA}.");
     refused.assert_stderr_contains(&missing);
@@ -299,7 +306,13 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
             &["retry", "--reset-attempts"],
             &["promote", "--generation", "v1"],
             replay,
-            &["promote", "--generation", "v1", "--let-service-recover"],
+            &[
+                "promote",
+                "--generation",
+                "v1",
+                "--let-service-recover",
+                "--allow-lossy",
+            ],
             replay,
             &["promote", "--generation", "v1", "--give-up"],
             &[replay, &["--override-disposition"]].concat(),
@@ -414,15 +427,24 @@ async fn an_operator_can_repair_sagas() {
 async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
     let (_, url) = create_granted_role(&db, &[]).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
+    let [lossy, unordered] = ["--allow-lossy", "--allow-unknown-order"];
     let verbs: &[&[&str]] = &[
         &["dlq", "hold", &id],
-        &["dlq", "unhold", &id],
-        &["dlq", "hold", &id, "--until-deploy"],
-        &["dlq", "unhold", &id],
-        &["dlq", "retry-by-service", &id, "--at", "+1h"],
-        &["dlq", "retry-by-service", &id],
+        &["dlq", "unhold", &id, lossy, unordered],
+        &["dlq", "hold", &id, "--until-deploy", lossy, unordered],
+        &["dlq", "unhold", &id, lossy, unordered],
+        &[
+            "dlq",
+            "retry-by-service",
+            &id,
+            "--at",
+            "+1h",
+            lossy,
+            unordered,
+        ],
+        &["dlq", "retry-by-service", &id, lossy, unordered],
         &["dlq", "note", &id, "called the broker team"],
-        &["dlq", "sweep", "--generation", "v2"],
+        &["dlq", "sweep", "--generation", "v2", lossy, unordered],
         &["dlq", "give-up", &id],
         &["dlq", "purge", "--older-than", "1us"],
     ];

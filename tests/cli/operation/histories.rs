@@ -29,6 +29,7 @@ use Step::{Change, Dies, Edit, Fails, IsBlocked, IsClaimed, IsSent};
 const REPLAY: Step = Change("replay --allow-out-of-order --again");
 const RESEND: Step = Change("replay --allow-out-of-order --resend");
 const PROMOTE: Step = Change("promote --generation 1");
+const HAND_OVER: Step = Change("dlq retry-by-service --at +2h --allow-unknown-order --allow-lossy");
 
 struct History {
     name: &'static str,
@@ -81,8 +82,8 @@ const OTHER_CHANGES: &[History] = &[
     history("a copy dies", &[Edit, Dies], ["failed again", "dead-again"], Some(3), false),
     history("a copy is sent", &[Edit, IsSent], ["unknown", "settled"], Some(0), false),
     history("a copy's copy dies", &[Edit, Dies, Edit, Dies], ["failed again", "dead-again"], Some(3), false),
-    history("is left to the service", &[Change("dlq retry-by-service --at +2h")], ["will be retried", "not-requeued"], Some(0), true),
-    history("is left to the service and held", &[Change("dlq retry-by-service --at +2h"), Change("dlq hold")], ["on hold", "not-requeued"], Some(3), false),
+    history("is left to the service", &[HAND_OVER], ["will be retried", "not-requeued"], Some(0), true),
+    history("is left to the service and held", &[HAND_OVER, Change("dlq hold")], ["on hold", "not-requeued"], Some(3), false),
     history("is held and given up", &[Change("dlq hold"), Change("dlq give-up")], ["given up", "not-requeued"], Some(0), false),
     history("is held", &[Change("dlq hold")], ["on hold", "not-requeued"], Some(0), true),
 ];
@@ -165,7 +166,12 @@ async fn check(db: &TestDatabase, histories: &[History], mut screens: Screens) {
         let audit = read("audit show").run();
         let offers_undo = audit.stderr.contains("whizbang undo");
         assert_eq!(offers_undo, history.offers_undo, "{name}");
-        let undo = read("undo --dry-run -o json").run().json();
+        // The undo of a hold hands the message to the service's retry.
+        let overrides: &[&str] = match history.steps[0] {
+            Change("dlq hold") => &["--allow-unknown-order", "--allow-lossy"],
+            _ => &[],
+        };
+        let undo = read("undo --dry-run -o json").args(overrides).run().json();
         let can_be_undone = undo["summary"]["ready"] == 1;
         assert_eq!(can_be_undone, offers_undo, "{name}: {undo}");
 
@@ -341,10 +347,10 @@ async fn each_way_to_run_a_queued_message_says_when_a_restart_is_needed(db: Test
         for line in [format!("retry {row}"), format!("unpark {row}")] {
             let preview = Whizbang::new(&db)
                 .args(line.split(' '))
-                .args(["--dry-run"])
+                .args(["--include-postponed", "--dry-run", "-o", "json"])
                 .run();
-            let warns = preview.stderr.contains("restart the service");
-            assert_eq!(warns, needs_restart, "{preview:#?}");
+            let is_refused = preview.json()["data"][0]["code"] == "receptors-skipped";
+            assert_eq!(is_refused, needs_restart, "{preview:#?}");
         }
     }
 }

@@ -103,7 +103,12 @@ async fn a_plan_is_found_by_when_and_by_whom_it_was_applied(db: TestDatabase) {
         json!([plan, "bob"])
     );
 
-    run_as(&db, "bob", &["undo"]).expect_status(0);
+    run_as(
+        &db,
+        "bob",
+        &["undo", "--allow-unknown-order", "--allow-lossy"],
+    )
+    .expect_status(0);
     assert_eq!(list_operations(&db, &["--action", "hold"])[0]["undone"], 2);
 }
 

@@ -182,8 +182,9 @@ async fn a_time_that_has_passed_is_a_usage_error(db: TestDatabase) {
 }
 
 #[suite::test(any_era(B, C, D, S, EPlus))]
-async fn a_parked_row_is_not_parked_again(db: TestDatabase) {
-    let id = db.insert(Row::outbox().parked()).await;
+async fn ones_own_park_is_not_repeated(db: TestDatabase) {
+    let id = db.insert(Row::outbox()).await;
+    run_change(&db, 0, &["park", &text(id)]);
 
     assert_eq!(
         item_codes(&run_change(&db, 6, &["park", &text(id)])),

@@ -26,7 +26,7 @@ async fn unpark_goes_back_to_the_schedule_from_before(db: TestDatabase) {
             &["park", &text(id), "--accept-deletion", "--actor", "ada"],
         );
 
-        let output = run_change(&db, 0, &["unpark", &text(id)]);
+        let output = run_change(&db, 0, &["unpark", &text(id), "--actor", "ada"]);
         assert_eq!(
             fetch_column(&db, table, id, "scheduled_for").await,
             before,
@@ -44,7 +44,10 @@ async fn a_row_that_others_parked_is_claimable_now(db: TestDatabase) {
         let id = db.insert(table.row().parked()).await;
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new());
 
-        run_change(&db, 0, &["unpark", &text(id)]);
+        let refused = run_change(&db, 6, &["unpark", &text(id)]);
+        assert_eq!(item_codes(&refused), [json!("postponed")]);
+
+        run_change(&db, 0, &["unpark", &text(id), "--include-postponed"]);
         assert!(
             fetch_column(&db, table, id, "scheduled_for")
                 .await
@@ -62,7 +65,7 @@ async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
             let id = text(db.insert(Row::outbox().message_type("Parked.Placed")).await);
             run_change(&db, 0, &["park", &id, "--actor", "ada"]);
             let words = if by_id {
-                vec![verb, &id]
+                vec![verb, &id, "--include-postponed"]
             } else {
                 vec![verb, "--type", "Parked.*", "--include-postponed"]
             };
@@ -117,7 +120,13 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
         let dry_run = run_change(
             &db,
             0,
-            &["unpark", &text(id), "--reset-attempts", "--dry-run"],
+            &[
+                "unpark",
+                &text(id),
+                "--reset-attempts",
+                "--include-postponed",
+                "--dry-run",
+            ],
         );
         let restores_schedule = first_item(&dry_run)["message"]
             .as_str()
@@ -161,7 +170,11 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
                     ))
                     .await;
                 } else {
-                    run_change(&db, 0, &[verb, &[text(id).as_str()][..]].concat());
+                    run_change(
+                        &db,
+                        0,
+                        &[verb, &[text(id).as_str(), "--actor", "ada"][..]].concat(),
+                    );
                 }
             }
 
@@ -185,12 +198,25 @@ async fn unpark_refuses_a_row_at_the_cap(db: TestDatabase) {
             .insert(table.row().attempts(12).failures(12).parked())
             .await;
         assert_eq!(
-            item_codes(&run_change(&db, 6, &["unpark", &text(id)])),
+            item_codes(&run_change(
+                &db,
+                6,
+                &["unpark", &text(id), "--include-postponed"]
+            )),
             [json!("at-cap")],
             "{table:?}"
         );
 
-        run_change(&db, 0, &["unpark", &text(id), "--reset-attempts"]);
+        run_change(
+            &db,
+            0,
+            &[
+                "unpark",
+                &text(id),
+                "--include-postponed",
+                "--reset-attempts",
+            ],
+        );
         assert_eq!(
             fetch_column(&db, table, id, "attempts").await.as_deref(),
             Some("0"),
@@ -200,7 +226,16 @@ async fn unpark_refuses_a_row_at_the_cap(db: TestDatabase) {
         let id = db
             .insert(table.row().attempts(12).failures(12).parked())
             .await;
-        run_change(&db, 0, &["unpark", &text(id), "--keep-attempts"]);
+        run_change(
+            &db,
+            0,
+            &[
+                "unpark",
+                &text(id),
+                "--include-postponed",
+                "--keep-attempts",
+            ],
+        );
         assert_eq!(
             fetch_column(&db, table, id, "attempts").await.as_deref(),
             Some("12"),

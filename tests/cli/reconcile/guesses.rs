@@ -108,12 +108,20 @@ const CHANGES: &[(Start, &str, bool)] = &[
         "dlq edit ID --body - --allow-unknown-order",
         true,
     ),
-    (Start::Dead, "dlq retry-by-service ID", true),
+    (
+        Start::Dead,
+        "dlq retry-by-service ID --allow-unknown-order",
+        true,
+    ),
     (Start::Dead, "dlq hold ID", false),
     (Start::Dead, "dlq note ID checked", false),
     (Start::Dead, "dlq give-up ID", false),
-    (Start::Held, "dlq unhold ID", true),
-    (Start::Held, "dlq hold ID --until-deploy", true),
+    (Start::Held, "dlq unhold ID --allow-unknown-order", true),
+    (
+        Start::Held,
+        "dlq hold ID --until-deploy --allow-unknown-order",
+        true,
+    ),
 ];
 
 async fn insert_message(db: &TestDatabase, saga: Uuid, start: Start) -> Uuid {

@@ -360,14 +360,17 @@ async fn a_runbook_shows_the_warnings_of_its_steps_unless_it_is_quiet(db: TestDa
     std::fs::write(&file, runbook).unwrap();
 
     for (flag, is_shown) in [(None, true), (Some("-q"), false)] {
-        let row = Row::outbox().failed("Transport unavailable").reason(2);
-        db.insert(row.attempts(10).scheduled_in("4m")).await;
+        let stream = Uuid::now_v7();
+        let row = Row::outbox().stream(stream).failed("Transport unavailable");
+        db.insert(row.at("-1m").attempts(10).scheduled_in("4m"))
+            .await;
+        db.insert(Row::outbox().stream(stream)).await;
 
         let program = Whizbang::new(&db).args(["runbook"]).args([&file]);
         let output = program.args(flag).run().expect_status(0);
 
         let stderr = output.stderr;
-        assert_eq!(stderr.contains("--cause unknown"), is_shown, "{stderr}");
+        assert_eq!(stderr.contains("will run without it"), is_shown, "{stderr}");
     }
 }
 

@@ -178,7 +178,7 @@ async fn a_published_message_protects_its_saga_for_the_quiet_period(db: TestData
     )
     .expect_status(0);
     let row = db.insert(Row::outbox().stream(unparked).parked()).await;
-    change(&db, &format!("unpark {row}")).expect_status(0);
+    change(&db, &format!("unpark {row} --include-postponed")).expect_status(0);
     publish().await;
     db.insert(Row::stored_event(with_event, 1)).await;
     db.execute(&format!(

@@ -107,6 +107,18 @@ impl Fixture {
         self.run(&[args, &["--reason", "a later version", "--yes"]].concat())
     }
 
+    /// The overrides that the refusals of a change name.
+    fn required_overrides(&self, args: &[&str]) -> Vec<&'static str> {
+        let preview = Whizbang::new(&self.db).args(args).args(["--dry-run"]).run();
+        let mut flags = vec![
+            "--include-postponed",
+            "--allow-unknown-order",
+            "--allow-lossy",
+        ];
+        flags.retain(|flag| preview.stdout.contains(&format!("Use {flag} ")));
+        flags
+    }
+
     fn migrate(&self) -> Value {
         self.json_command(&["migrate", "run", "--reason", "upgrade", "--yes"])
             .by_owner()
@@ -375,17 +387,38 @@ async fn count_restored(db: &TestDatabase, operation: &str) -> u64 {
     count.try_into().unwrap()
 }
 
+/// Counts the dead letters of a replay that its undo has put on hold, and that match their earlier
+/// state in every other column.
+async fn count_restored_on_hold(db: &TestDatabase, operation: &str) -> u64 {
+    let count: i64 = db
+        .scalar(&format!(
+            "SELECT count(*) FROM whizbang_operator.items AS i
+             JOIN orders.wh_dead_letters AS d USING (dead_letter_id),
+                  jsonb_populate_record(NULL::orders.wh_dead_letters, i.before) AS was,
+                  CAST('{{recovery_status, next_recovery_at, operator_disposition, operator_actor,
+                          operator_notes}}' AS text[]) AS of_hold
+             WHERE operation_id = '{operation}' AND result = 'done'
+               AND was.recovery_status = 0 AND d.recovery_status = 2 AND d.operator_disposition = 2
+               AND starts_with(d.operator_notes, coalesce(was.operator_notes, ''))
+               AND to_jsonb(d) - of_hold = to_jsonb(was) - of_hold"
+        ))
+        .await;
+
+    count.try_into().unwrap()
+}
+
 async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
     let recorded = fixture.recorded;
     fixture.migrate();
     assert_eq!(fixture.row_counts().await, recorded.rows);
 
     for &(operation, done, rows) in recorded.reversals {
-        let is_purge = recorded
-            .operations
-            .iter()
-            .any(|&(id, action, ..)| (id, action) == (operation, "purge"));
-        let command = if is_purge {
+        let is = |name| {
+            let mut operations = recorded.operations.iter();
+            operations.any(|&(id, action, ..)| (id, action) == (operation, name))
+        };
+        let is_replay = is("replay") || is("edit");
+        let command = if is("purge") {
             ["dlq", "restore", operation]
         } else {
             ["operation", "undo", operation]
@@ -396,17 +429,24 @@ async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
             "{operation}"
         );
 
-        let report = fixture.run_change(&command).expect_status(0);
+        let overrides = if is_replay {
+            Vec::new()
+        } else {
+            fixture.required_overrides(&command)
+        };
+        let report = fixture
+            .run_change(&[&command[..], &overrides].concat())
+            .expect_status(0);
         assert_eq!(
             totals(&report.json()["summary"]),
             [done, done, 0, 0, 0],
             "{operation}"
         );
-        assert_eq!(
-            count_restored(&fixture.db, operation).await,
-            done,
-            "{operation}"
-        );
+        let mut restored = count_restored(&fixture.db, operation).await;
+        if is_replay {
+            restored += count_restored_on_hold(&fixture.db, operation).await;
+        }
+        assert_eq!(restored, done, "{operation}");
         assert_eq!(fixture.row_counts().await, rows, "{operation}");
     }
 

@@ -595,6 +595,7 @@ async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabas
         "--generation",
         "1",
         "--let-service-recover",
+        "--include-postponed",
         &message.to_string(),
     ];
     let output = run_change(&db, &args).expect_status(0);
@@ -605,7 +606,8 @@ async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabas
         .as_str()
         .unwrap()
         .to_owned();
-    let output = run_change(&db, &["dlq", "retry-by-service", &letter]).expect_status(0);
+    let retry = ["dlq", "retry-by-service", &letter, "--allow-unknown-order"];
+    let output = run_change(&db, &retry).expect_status(0);
     screens.add_field(&output, "/data/0/message");
     screens.add_field(&output, "/data/0/warnings");
 

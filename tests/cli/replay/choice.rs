@@ -168,13 +168,13 @@ async fn a_plan_never_changes_what_the_preview_skipped(db: TestDatabase) {
 }
 
 #[suite::test(any_era)]
-async fn a_hold_during_the_prompt_is_drift_or_draws_a_warning(db: TestDatabase) {
+async fn a_hold_during_the_prompt_is_drift_or_is_skipped(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     let set_hold = "UPDATE wh_dead_letters SET (recovery_status, operator_disposition)";
 
-    for (selection, status, expected) in [
-        (&["--all", "--max-drift", "5%"][..], 6, "--max-drift"),
-        (&[&letter.to_string()], 0, "on hold by an operator"),
+    for (selection, expected) in [
+        (&["--all", "--max-drift", "5%"][..], "--max-drift"),
+        (&[&letter.to_string()], "--include-postponed"),
     ] {
         db.execute(&format!("{set_hold} = (0, 0)")).await;
         let mut terminal = Whizbang::new(&db)
@@ -186,7 +186,7 @@ async fn a_hold_during_the_prompt_is_drift_or_draws_a_warning(db: TestDatabase) 
         terminal.send_line("y");
 
         terminal.expect(expected);
-        terminal.finish().expect_status(status);
+        terminal.finish().expect_status(6);
     }
 }
 

@@ -43,8 +43,8 @@ async fn count_requeued(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM wh_outbox").await
 }
 
-#[suite::test(any_era)]
-async fn the_prompt_holds_them_and_one_undo_takes_back_both(db: TestDatabase) {
+#[suite::test(any_era(S, EPlus))]
+async fn the_prompt_holds_them_and_an_undo_offers_to_release_them(db: TestDatabase) {
     let ids = Vec::from_iter(insert_outage(&db, 2).await.iter().map(Uuid::to_string));
 
     let by_ids = format!("{} --expect 4", ids.join(" "));
@@ -54,7 +54,13 @@ async fn the_prompt_holds_them_and_one_undo_takes_back_both(db: TestDatabase) {
 
         let undo = command(&db, "undo --yes -o json").run().expect_status(0);
         assert_eq!(undo.json()["summary"]["done"], 1);
-        assert_eq!((count_requeued(&db).await, count_held(&db).await), (0, 0));
+        assert_eq!((count_requeued(&db).await, count_held(&db).await), (0, 2));
+
+        let (_, suggested) = undo.stderr.split_once("`whizbang undo ").unwrap();
+        let hold = suggested.split([' ', '`']).next().unwrap();
+        let release = command(&db, &format!("undo {hold} --allow-unknown-order --yes"));
+        release.run().expect_status(0);
+        assert_eq!(count_held(&db).await, 0);
     }
 
     let mut terminal = command(&db, "replay --all").spawn_on_terminal_with_size(60, 100);
@@ -76,7 +82,7 @@ async fn an_undo_that_comes_too_late_keeps_the_hold(db: TestDatabase) {
 
     let undo = command(&db, "undo --yes").run().expect_status(6);
 
-    undo.assert_stderr_contains("are still on hold.");
+    undo.assert_stderr_contains("stay on hold.");
     assert_eq!(count_held(&db).await, 2);
 }
 
@@ -108,8 +114,8 @@ async fn a_script_and_a_dry_run_get_the_command_that_holds_them(db: TestDatabase
     assert!(!nothing_to_hold.stderr.contains("will retry"));
 }
 
-#[suite::test(any_era)]
-async fn a_handover_asks_about_order_only_at_a_prompt(db: TestDatabase) {
+#[suite::test(any_era(S, EPlus))]
+async fn a_handover_asks_about_order_at_a_prompt_and_skips_in_a_script(db: TestDatabase) {
     db.insert(DeadLetter::outbox_without_stream().needs_decision())
         .await;
     db.insert(DeadLetter::outbox().needs_decision()).await;
@@ -131,7 +137,7 @@ async fn a_handover_asks_about_order_only_at_a_prompt(db: TestDatabase) {
     db.execute("UPDATE wh_dead_letters SET recovery_status = 2, operator_disposition = 0")
         .await;
     let script = command(&db, "dlq retry-by-service --all --yes").run();
-    let script = script.expect_status(0);
-    script.assert_stderr_contains("messages of its stream may have run already");
-    assert_eq!(db.scalar::<i64>(handed_over).await, 2);
+    let script = script.expect_status(3);
+    script.assert_stdout_contains("--allow-unknown-order");
+    assert_eq!(db.scalar::<i64>(handed_over).await, 1);
 }

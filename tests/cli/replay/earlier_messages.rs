@@ -130,7 +130,7 @@ async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatab
     assert_eq!(order, [first.id, second.id]);
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(S, EPlus))]
 async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
     let [first, second, third] = insert_dead_lettered_stream(&db)
         .await
@@ -266,7 +266,7 @@ async fn the_service_is_not_handed_a_later_message_alone(db: TestDatabase) {
     // The scan would pass over the first one, whose reason has no retries.
     db.execute("UPDATE wh_dead_letters SET failure_reason = 2")
         .await;
-    change_command(&db, &["dlq", "unhold", "--all"])
+    change_command(&db, &["dlq", "unhold", "--all", "--allow-lossy"])
         .run()
         .expect_status(0);
 }

@@ -102,7 +102,9 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
         .await;
 
         let item = if comes_back {
-            let item = expect_refused_item(&db, message, &[], "older-incarnations");
+            // A hold without a record is someone else's.
+            let flags = ["--include-postponed", "--supersede-older"];
+            let item = expect_refused_item(&db, message, &flags[..1], "older-incarnations");
             assert!(
                 item["message"]
                     .as_str()
@@ -111,7 +113,7 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
                 "{item}"
             );
 
-            expect_done_item(&db, message, &["--supersede-older"])
+            expect_done_item(&db, message, &flags)
         } else {
             let item = expect_done_item(&db, message, &[]);
             assert!(

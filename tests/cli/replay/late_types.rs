@@ -118,10 +118,10 @@ async fn the_prompt_says_who_knows_and_is_not_suggested_again(db: TestDatabase) 
 
 #[suite::test(any_era(C, EPlus))]
 async fn every_change_records_which_of_its_messages_were_allowed_to_be_late(db: TestDatabase) {
-    for verb in ["replay --allow-unknown-order", "dlq unhold"] {
+    for verb in ["replay", "dlq unhold --allow-lossy"] {
         let receipt = db.insert(letter("SendReceipt")).await;
         let payment = db.insert(letter("CapturePayment")).await;
-        let line = format!("{verb} {receipt} {payment} --yes");
+        let line = format!("{verb} {receipt} {payment} --allow-unknown-order --yes");
         change(&db, RECEIPTS, &line).run().expect_status(0);
 
         let allowed: Vec<uuid::Uuid> = db

@@ -104,13 +104,19 @@ async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
 }
 
 #[suite::test(any_era(B, C, D, S, EPlus))]
-async fn a_held_dead_letter_needs_no_flag(db: TestDatabase) {
-    for letter in [
-        DeadLetter::outbox_without_stream().needs_decision(),
-        DeadLetter::outbox_without_stream().on_hold(),
+async fn a_held_dead_letter_needs_a_flag_only_if_someone_else_holds_it(db: TestDatabase) {
+    for (letter, flags) in [
+        (
+            DeadLetter::outbox_without_stream().needs_decision(),
+            &[][..],
+        ),
+        (
+            DeadLetter::outbox_without_stream().on_hold(),
+            &["--include-postponed"],
+        ),
     ] {
         let letter = db.insert(letter).await;
-        expect_done_item(&db, letter, &[]);
+        expect_done_item(&db, letter, flags);
         assert_eq!(
             fetch_dead_letter(&db, letter).await["recovery_status"],
             db.era().status_once_back()
@@ -151,11 +157,10 @@ async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
         output
     };
 
-    // Naming the message or selecting held dead letters shows intent.
     for named in [
         &[&*id][..],
-        &["--status", "held"],
-        &["--all", "--override-disposition"],
+        &["--status", "on-hold"],
+        &["--status", "on-hold", "--include-postponed"],
     ] {
         screens.add(&replay(named));
     }

@@ -198,7 +198,10 @@ async fn only_the_time_that_the_application_had_set_comes_back(db: TestDatabase)
             make_change(&db, &format!("{line} {id}"));
         }
 
-        promote(&db, id);
+        make_change(
+            &db,
+            &format!("promote {id} --generation 1.0.0 --include-postponed"),
+        );
         expect_done(&db, id, &[OUT_OF_ORDER]);
 
         let expected = if is_kept { schedule } else { Value::Null };

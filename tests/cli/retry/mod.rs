@@ -68,7 +68,11 @@ async fn a_retry_at_a_later_time_keeps_the_stream_waiting(db: TestDatabase) {
         .await;
     db.insert(Row::outbox().stream(stream).at("-1m")).await;
 
-    let output = run_change(&db, 0, &["retry", &text(head), "--at", "+2h"]);
+    let output = run_change(
+        &db,
+        0,
+        &["retry", &text(head), "--at", "+2h", "--include-postponed"],
+    );
 
     screens.add_field(&output, "/data/0/warnings");
     assert!(

@@ -19,7 +19,8 @@ async fn only_what_the_preview_showed_as_ready_is_changed() {
     terminal.expect("[y/N]");
 
     // Both would be replayed if the runner selected again.
-    team.request(&["dlq", "unhold", &ids[0]]).expect_status(0);
+    team.request(&["dlq", "unhold", &ids[0], "--allow-lossy"])
+        .expect_status(0);
     team.insert_dead_letters(1).await;
     terminal.send_line("y");
 

@@ -113,7 +113,7 @@ async fn every_kind_of_change_can_be_requested_and_undone() {
         &["dlq", "hold", "--all", "--expect", "1"],
         &["dlq", "give-up", &letter],
         &["dlq", "note", &letter, "@ada knows why"],
-        &["dlq", "retry-by-service", &letter],
+        &["dlq", "retry-by-service", &letter, "--allow-lossy"],
         &["replay", "--all", "--expect", "1"],
     ];
 
@@ -128,7 +128,12 @@ async fn every_kind_of_change_can_be_requested_and_undone() {
         team.request(change).expect_status(0);
         assert_ne!(team.db.checksum_wh_tables().await, before, "{change:?}");
 
-        let undone = team.request(&["undo"]).expect_status(0);
+        let undo: &[&str] = match change {
+            ["promote", ..] => &["undo", "--allow-unknown-order"],
+            ["dlq", "hold" | "give-up", ..] => &["undo", "--allow-lossy"],
+            _ => &["undo"],
+        };
+        let undone = team.request(undo).expect_status(0);
         assert!(
             undone.stderr.contains("1 undone"),
             "{change:?}: {undone:#?}"
@@ -375,7 +380,8 @@ async fn requesters_who_share_a_login_are_told_apart_by_their_roles() {
     team.command(&colleague, &hold).run().expect_status(0);
     team.request(&["dlq", "hold", &ids[1]]).expect_status(0);
 
-    team.request(&["dlq", "give-up", "--all"]).expect_status(0);
+    team.request(&["dlq", "give-up", "--status", "on-hold"])
+        .expect_status(3);
 
     let sql = "SELECT operator_notes FROM wh_dead_letters WHERE recovery_status = 2";
     assert!(team.db.scalar::<String>(sql).await.ends_with("legal"));

@@ -76,7 +76,7 @@ async fn another_service_can_neither_read_nor_approve() {
     let doctor = run(&operator, SCHEMA, "doctor");
     assert!(!doctor.stdout.contains("limits what"), "{doctor:?}");
 
-    run(&operator, SCHEMA, "dlq give-up --all --yes").expect_status(5);
+    run(&operator, SCHEMA, "dlq give-up --status on-hold --yes").expect_status(5);
     assert_eq!(
         query_as_role(&outsider, APPROVE_SQL).await,
         Err("42501".to_owned())

@@ -196,13 +196,13 @@ async fn messages_that_an_operator_has_just_freed_are_no_evidence(db: TestDataba
         db.insert(held_by(instance).stream(stream)).await;
     }
     let other = db.insert(Row::outbox().parked()).await;
-    change(&db, &format!("unpark {other}"))
+    change(&db, &format!("unpark {other} --include-postponed"))
         .json_output()
         .run()
         .expect_status(0);
     run(&db, "overview").assert_stdout_contains(DIAGNOSIS);
 
-    change(&db, "unpark --all")
+    change(&db, "unpark --all --include-postponed")
         .json_output()
         .run()
         .expect_status(0);

@@ -8,6 +8,7 @@ use crate::cross_cutting::notify::Webhook;
 use crate::support::change::change;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::living_service::UNREACHABLE;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
@@ -156,11 +157,12 @@ async fn messages_that_stop_running_are_not_posted_as_a_recovery(db: TestDatabas
     add_outage(&db).await;
     titles_of_an_hour();
 
-    for stop in [
-        "park --failing-types 3 --until +2h",
-        "park --all",
-        "promote --all --let-service-recover",
-    ] {
+    let mut promote =
+        "promote --all --let-service-recover --include-postponed --allow-unknown-order".to_owned();
+    if matches!(db.era(), Era::B | Era::C | Era::D) {
+        promote += " --allow-lossy";
+    }
+    for stop in ["park --failing-types 3 --until +2h", "park --all", &promote] {
         change(&db, stop).json_output().run().expect_status(0);
 
         let titles = titles_of_an_hour();

@@ -56,7 +56,7 @@ async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
         assert_eq!(run_check(&db, name).0, json!(0));
     }
 
-    for selection in ["--since 10m", "--status on-hold"] {
+    for selection in ["--status promoted", "--status on-hold"] {
         let replay = change(&db, &format!("replay --table outbox {selection}"))
             .json_output()
             .run();
@@ -122,26 +122,28 @@ async fn the_repair_keeps_the_order_through_a_long_outage(db: TestDatabase) {
 }
 
 #[suite::test(era(C))]
-async fn the_repair_by_filter_is_not_offered_beside_a_colleagues_decision(db: TestDatabase) {
+async fn the_repair_by_filter_skips_a_colleagues_decision(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     let [damaged] = send_stream(&db).await;
     die(&mut worker, &damaged).await;
     worker.scan(10).await.unwrap();
-    let offers_replay = || read(&db, "overview").run().stdout.contains("--since 1d");
 
-    for (actor, is_offered) in [("", true), (" --actor colleague", false)] {
-        let [other] = send_stream(&db).await;
-        let promote = format!("promote {} --reason r --yes{actor}", other.id);
-        let promoted = read(&db, &promote).run().expect_status(0);
-        assert!(!promoted.stderr.contains("older-services"), "{promoted:#?}");
-        assert_eq!(offers_replay(), is_offered);
-    }
+    let [other] = send_stream(&db).await;
+    let promote = format!("promote {} --reason r --yes --actor colleague", other.id);
+    let promoted = read(&db, &promote).run().expect_status(0);
+    assert!(!promoted.stderr.contains("older-services"), "{promoted:#?}");
 
-    let promote = "promote --where envelope_type=recovered --reason r --yes";
-    let promoted = read(&db, promote).run().expect_status(0);
-    assert!(!promoted.stderr.contains("--since 1d"));
+    let overview = read(&db, "overview").run();
+    let promoted = change(&db, first_command(&overview)).run().expect_status(0);
     screens.add_stderr(&promoted);
+    let replay = promoted.next_steps()[0];
+    overview.assert_stdout_contains(replay);
+    change(&db, replay).run().expect_status(3);
+
+    let identity = damaged.fetch_identity(&db, "wh_outbox").await;
+    assert_eq!(identity, Some(damaged.identity()));
+    assert_eq!(other.fetch_identity(&db, "wh_outbox").await, None);
 }
 
 #[suite::test(any_era(B, C, D))]
@@ -155,7 +157,8 @@ async fn a_damaged_message_is_reported_after_it_was_sent(db: TestDatabase) {
     run(&format!("replay {damaged}"));
     run("undo");
     run(&format!("replay {intact}"));
-    let handover = run(&format!("dlq retry-by-service {damaged}"));
+    let handover = run(&format!("dlq retry-by-service {damaged} --allow-lossy"));
+    assert_eq!(handover["summary"]["done"], 1, "{handover}");
     worker.scan(10).await.unwrap();
     assert_eq!(run_check(&db, "damaged-deliveries").0, json!(0));
 

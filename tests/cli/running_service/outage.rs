@@ -381,7 +381,7 @@ async fn the_example_runbook_heals_an_outage_beside_held_dead_letters(db: TestDa
 
     let preview = command(&db, "replay --cause transient --dry-run -o json").run();
     assert_eq!(preview.json()["summary"]["matched"], json!(1));
-    preview.assert_stderr_contains("Ignoring 120 matches that are on hold.");
+    preview.assert_stderr_contains("Leaving out 120 matches that you have put on hold.");
 
     // The replay hands the first to the service, and skips the second, whose order is unknown.
     db.insert(DeadLetter::inbox().error(UNREACHABLE).at("0s"))

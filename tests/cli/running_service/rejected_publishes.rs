@@ -36,8 +36,8 @@ async fn a_rejected_publish_is_critical_until_its_message_is_parked(db: TestData
     let blocked = run(&db, &format!("stream blocked {stream}"));
     assert!(blocked.next_steps()[0].contains("park"), "{blocked:#?}");
     assert!(!blocked.stdout.contains("whizbang promote"));
-    let retry = run(&db, &format!("retry {id} --dry-run"));
-    assert!((retry.stdout + &retry.stderr).contains("can delete messages"));
+    let retry = run(&db, &format!("retry {id} --dry-run -o json"));
+    assert_eq!(retry.json()["data"][0]["code"], "publishes-rejected");
 
     let report = run(&db, "check rejected-publishes -o json").json();
     let suggestion = report["data"][0]["command"].as_str().unwrap();
@@ -119,7 +119,7 @@ async fn a_replay_is_refused_until_the_rejection_is_old(db: TestDatabase) {
     assert_ne!(code(inbox, ""), "publishes-rejected");
     assert!(code(outbox, " --allow-lossy").is_null());
 
-    for verb in ["park", "unpark"] {
+    for verb in ["park", "unpark --allow-lossy"] {
         change(&db, &format!("{verb} {failed}"))
             .json_output()
             .run()

@@ -22,7 +22,8 @@ async fn is_due_soon(db: &TestDatabase, letter: Uuid) -> bool {
 #[suite::test(each_era(C, EPlus))]
 async fn a_retry_time_lasts_until_the_next_generation(db: TestDatabase) {
     let letter = db.insert(DeadLetter::perspective()).await;
-    let line = format!("dlq retry-by-service {letter} --at 2100-01-01T00:00:00Z");
+    let line =
+        format!("dlq retry-by-service {letter} --at 2100-01-01T00:00:00Z --allow-unknown-order");
     change(&db, &line).json_output().run().expect_status(0);
 
     sweep(&db, GENERATION).await;
@@ -55,15 +56,16 @@ async fn a_hold_until_the_next_deploy_outlasts_a_restart(db: TestDatabase) {
 #[suite::test(each_era(C, S))]
 async fn a_decision_warns_exactly_if_a_restart_can_end_it(db: TestDatabase) {
     const RUNNING: &str = "whizbang/0.4521.0+8c1f2e7d";
+    const RETRY_LATER: &str = "retry-by-service --at +8h --allow-unknown-order";
     db.execute("INSERT INTO wh_schema_versions (library_version) VALUES ('0.4521.0')")
         .await;
 
     for (generation, decision, ends) in [
-        ("unknown", "retry-by-service --at +8h", true),
+        ("unknown", RETRY_LATER, true),
         ("unknown", "hold --until-deploy", db.era() == Era::C),
         ("unknown", "hold", false),
-        (GENERATION, "retry-by-service --at +8h", true),
-        (RUNNING, "retry-by-service --at +8h", false),
+        (GENERATION, RETRY_LATER, true),
+        (RUNNING, RETRY_LATER, false),
         (RUNNING, "hold --until-deploy", false),
     ] {
         let letter = db

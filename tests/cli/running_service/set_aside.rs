@@ -235,7 +235,10 @@ async fn a_follower_that_is_set_aside_is_changed_like_any_other(db: TestDatabase
     assert_eq!(promoted["data"][0]["warnings"], serde_json::json!([]));
     let saved = "SELECT envelope ->> 'scheduled_for' FROM wh_dead_letters";
     assert_eq!(db.scalar::<Option<String>>(saved).await, None);
-    change(&db, "undo").json_output().run().expect_status(0);
+    change(&db, "undo --allow-unknown-order")
+        .json_output()
+        .run()
+        .expect_status(0);
 
     let unpark = format!("unpark {}", messages[0]);
     change(&db, &unpark).json_output().run().expect_status(0);

@@ -167,7 +167,7 @@ async fn retries_are_reported_only_if_they_stop_the_queue(db: TestDatabase) {
 }
 
 #[suite::test(era(EPlus))]
-async fn a_stream_park_says_whose_park_it_replaces(db: TestDatabase) {
+async fn a_stream_park_leaves_a_colleagues_park_standing(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let messages = queue_up(&db, Outbox, stream, 3, "-50m").await;
     let head = messages[0];
@@ -187,10 +187,15 @@ async fn a_stream_park_says_whose_park_it_replaces(db: TestDatabase) {
     };
 
     warnings_of(format!("park {head} --until +4h --actor maria"));
-    let replaced = warnings_of(format!("stream park {stream}")).to_string();
-    assert!(replaced.contains("by maria"), "{replaced}");
+    let schedule = format!("SELECT scheduled_for::text FROM wh_outbox WHERE message_id = '{head}'");
+    let marias_time: String = db.scalar(&schedule).await;
+    warnings_of(format!("stream park {stream}"));
+    assert_eq!(db.scalar::<String>(&schedule).await, "infinity");
 
-    let released = warnings_of(format!("unpark {head}")).to_string();
+    warnings_of(format!("unpark {head}"));
+    assert_eq!(db.scalar::<String>(&schedule).await, marias_time);
+
+    let released = warnings_of(format!("unpark {head} --actor maria")).to_string();
     assert!(released.contains(&messages[1].to_string()), "{released}");
 }
 

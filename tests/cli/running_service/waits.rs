@@ -19,7 +19,7 @@ async fn an_unparked_message_and_its_follower_are_not_late(db: TestDatabase) {
     let head = db.insert(in_stream().at("-2h").attempts(3).parked()).await;
     db.insert(in_stream().at("-1h")).await;
 
-    change(&db, &format!("unpark {head}"))
+    change(&db, &format!("unpark {head} --include-postponed"))
         .json_output()
         .run()
         .expect_status(0);
@@ -35,21 +35,23 @@ async fn an_unparked_message_and_its_follower_are_not_late(db: TestDatabase) {
 }
 
 #[suite::test(each_era(C, EPlus))]
-async fn a_replay_mentions_a_former_schedule_but_no_backoff(db: TestDatabase) {
+async fn a_replay_keeps_the_applications_schedule_but_no_backoff(db: TestDatabase) {
     let backing_off = Row::outbox().attempts(5).failed(UNREACHABLE);
-    for (row, is_mentioned) in [(backing_off, false), (Row::outbox(), true)] {
+    for (row, is_kept) in [(backing_off, false), (Row::outbox(), true)] {
         let id = db.insert(row.scheduled_in("4m")).await;
         change(&db, &format!("promote {id}"))
             .json_output()
             .run()
             .expect_status(0);
 
-        let replay =
-            change(&db, &format!("replay {id} --allow-unknown-order --dry-run")).json_output();
+        let replay = change(&db, &format!("replay {id} --allow-unknown-order")).json_output();
         let replay = replay.run().expect_status(0);
+        let is_scheduled = format!(
+            "SELECT (scheduled_for > now()) IS TRUE FROM wh_outbox WHERE message_id = '{id}'"
+        );
         assert_eq!(
-            replay.stdout.contains("was scheduled"),
-            is_mentioned,
+            db.scalar::<bool>(&is_scheduled).await,
+            is_kept,
             "{replay:?}"
         );
     }

@@ -119,7 +119,7 @@ async fn the_park_on_the_screen_of_one_stream_leads_to_the_trial_too(db: TestDat
     let explain = format!("stream blocked {}", long[0]);
     confirm(&db, run(&db, &explain).next_steps()[0]);
 
-    let trial = format!("unpark {} --table outbox", short[0]);
+    let trial = format!("unpark {} --table outbox --allow-lossy", short[0]);
     assert_eq!(run(&db, &explain).next_steps()[0], trial);
 }
 
@@ -147,7 +147,10 @@ async fn the_way_back_follows_the_park_of_later_failures(db: TestDatabase) {
         Vec::from_iter(verbs),
         ["park", "replay", "unpark", "unpark"]
     );
-    assert_eq!(steps[3], format!("unpark {} --table outbox", rest[0]));
+    assert_eq!(
+        steps[3],
+        format!("unpark {} --table outbox --allow-lossy", rest[0])
+    );
     for id in [trial[0], late[0]] {
         assert_eq!(
             run(&db, &format!("stream blocked {id}")).next_steps(),
@@ -261,8 +264,8 @@ async fn an_old_park_warns_and_refuses_until_it_is_given_up(db: TestDatabase) {
     run(&db, "check past-rejections").expect_status(WARNING);
     Screens::new().add(&run(&db, replay));
 
-    let give_up = change(&db, &format!("promote {parked} --give-up")).json_output();
-    give_up.run().expect_status(0);
+    let give_up = format!("promote {parked} --give-up --include-postponed");
+    change(&db, &give_up).json_output().run().expect_status(0);
     run(&db, "check past-rejections").expect_status(0);
     run(&db, replay).assert_stderr_contains("5 would be replayed");
 }

@@ -99,8 +99,8 @@ async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
     screens.add_field(&output, "/data/0/why");
 
     for (change, is_named) in [
-        (["park", "--until", "+2h"], true),
-        (["retry", "--at", "+1h"], false),
+        (&["park", "--until", "+2h", "--include-postponed"][..], true),
+        (&["retry", "--at", "+1h"], false),
     ] {
         let record = ["--reason", "r", "--actor", "bea", "--yes"];
         Whizbang::new(&db)

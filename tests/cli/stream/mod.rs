@@ -94,6 +94,8 @@ fn run_remedy(db: &TestDatabase, lane: &Value, name: &str) {
     Whizbang::new(db)
         .args(words.split(' '))
         .args(["--yes"])
+        // A terminal would ask about a park that has no record.
+        .args((name != "release").then_some("--include-postponed"))
         .run()
         .expect_status(0);
 }

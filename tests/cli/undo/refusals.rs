@@ -70,7 +70,7 @@ async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
             ),
         ),
         (
-            &["retry", &row],
+            &["retry", &row, "--include-postponed"],
             format!("DELETE FROM wh_outbox WHERE message_id = '{row}'"),
         ),
         (

@@ -13,12 +13,25 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 
+/// Accepts the hazards of leaving a test's dead letters to the service's own retry.
+const RETRY_HAZARDS: [&str; 2] = ["--allow-unknown-order", "--allow-lossy"];
+
 /// Asserts that a change has an effect, and that undoing it leaves no trace.
 async fn assert_undo_restores(db: &TestDatabase, args: &[&str]) {
     assert_undo_restores_with(db, args, "").await;
 }
 
 async fn assert_undo_restores_with(db: &TestDatabase, args: &[&str], input: &str) {
+    assert_undo_restores_despite(db, args, input, &[]).await;
+}
+
+/// For an undo that lets a message run, and needs `undo_flags` for that.
+async fn assert_undo_restores_despite(
+    db: &TestDatabase,
+    args: &[&str],
+    input: &str,
+    undo_flags: &[&str],
+) {
     let before = db.checksum_wh_tables().await;
     let changed = change_command(db, args).stdin(input).run().expect_status(0);
     assert_ne!(
@@ -28,6 +41,7 @@ async fn assert_undo_restores_with(db: &TestDatabase, args: &[&str], input: &str
     );
 
     change_command(db, &changed.undo_command())
+        .args(undo_flags)
         .run()
         .expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before, "{args:?}");
@@ -58,7 +72,7 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
     let steps: [&[&str]; 6] = [
         &["park"],
         &["park", "--until", "+2h"],
-        &["unpark", "--keep-attempts"],
+        &["unpark", "--keep-attempts", "--include-postponed"],
         &["retry", "--keep-attempts"],
         &["retry", "--at", "+3h", "--reset-attempts"],
         &["release"],
@@ -117,9 +131,12 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
         ] {
             let id = db.insert(row).await.to_string();
             for fate in [None, Some("--give-up"), Some("--let-service-recover")] {
-                let mut args = vec!["promote", "--generation", "1.0", &id];
+                let mut args = vec!["promote", "--generation", "1.0", &id, "--include-postponed"];
                 args.extend(fate);
-                assert_undo_restores(&db, &args).await;
+                if fate == Some("--let-service-recover") {
+                    args.push("--allow-lossy");
+                }
+                assert_undo_restores_despite(&db, &args, "", &["--allow-unknown-order"]).await;
             }
         }
     }
@@ -145,9 +162,11 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
 
     let ids: Vec<&str> = ids.iter().map(String::as_str).collect();
     for selection in [&ids[..], &["--attempts", "10"]] {
-        assert_undo_restores(
+        assert_undo_restores_despite(
             &db,
             &[&["promote", "--generation", "1.0"], selection].concat(),
+            "",
+            &["--allow-unknown-order"],
         )
         .await;
     }
@@ -159,6 +178,7 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
         let row = table
             .dead_letter()
             .at("-1h")
+            .needs_decision()
             .column("operator_notes", "first\nsecond")
             .column("recovery_attempts", 2);
         let message = Uuid::now_v7();
@@ -197,12 +217,18 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
         DeadLetter::outbox()
             .source(message)
             .at("-2h")
+            .needs_decision()
             .column("operator_notes", "look"),
     )
     .await;
 
     let newest = db
-        .insert(DeadLetter::outbox().source(message).at("-1h"))
+        .insert(
+            DeadLetter::outbox()
+                .source(message)
+                .at("-1h")
+                .needs_decision(),
+        )
         .await
         .to_string();
 
@@ -211,6 +237,72 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
         &[&["replay", "--supersede-older"], &OVERRIDES[..], &[&newest]].concat(),
     )
     .await;
+}
+
+#[suite::test(each_era(C, S))]
+async fn an_undone_replay_returns_on_hold_only_if_the_retry_is_a_hazard(db: TestDatabase) {
+    let (harmless, hazardous) = if db.era() == Era::C {
+        // The retry damages messages, but not the items of a projection.
+        let stream = Uuid::now_v7();
+        let event = db.insert(Row::stored_event(stream, 1)).await;
+        db.insert(Row::cursor(stream, None)).await;
+        let item = DeadLetter::perspective().stream(stream).event(event);
+        (item, DeadLetter::outbox_without_stream())
+    } else {
+        // Only a message with a stream has a question of order.
+        let letter = DeadLetter::outbox_in_era_e;
+        (letter().stream(Uuid::nil()), letter())
+    };
+    let due = || {
+        db.scalar::<Vec<Uuid>>(
+            "SELECT ARRAY(SELECT dead_letter_id FROM fetch_dead_letters_due(now(), 100))",
+        )
+    };
+
+    let harmless = db.insert(harmless.at("-1h")).await;
+    assert_undo_restores(&db, &["replay", &harmless.to_string()]).await;
+    assert_eq!(due().await, [harmless]);
+
+    let hazardous = db.insert(hazardous.at("-1h")).await;
+    assert!(due().await.contains(&hazardous));
+    let id = hazardous.to_string();
+    let operation = run_change(&db, &[&["replay", &id], &OVERRIDES[..]].concat());
+    undo(&db, &operation, &["--actor", "ada"]).expect_status(0);
+
+    let is_held: bool = db
+        .scalar(&format!(
+            "SELECT (recovery_status, operator_disposition, operator_actor) = (2, 2, 'ada')
+               AND NOT EXISTS (SELECT FROM wh_outbox)
+             FROM wh_dead_letters WHERE dead_letter_id = '{id}'"
+        ))
+        .await;
+    assert!(is_held);
+    assert_eq!(due().await, [harmless]);
+
+    // The hold belongs to whoever undid the replay.
+    let replay_as = |actor: &str| {
+        let replay = change_command(&db, &["replay", &id, "--actor", actor]);
+        replay.args(OVERRIDES).run()
+    };
+    assert_eq!(
+        skip_reason(&replay_as("bob").expect_status(6)).0,
+        "postponed"
+    );
+    replay_as("ada").expect_status(0);
+}
+
+#[suite::test(each_era(C, S))]
+async fn an_undone_replay_leaves_no_superseded_dead_letter_to_a_hazardous_retry(db: TestDatabase) {
+    let message = Uuid::now_v7();
+    let letter = |at| DeadLetter::outbox().source(message).at(at);
+    db.insert(letter("-2h")).await;
+    let newest = db.insert(letter("-1h")).await.to_string();
+
+    let replay = [&["replay", "--supersede-older", &newest], &OVERRIDES[..]].concat();
+    undo(&db, &run_change(&db, &replay), &[]).expect_status(0);
+
+    let due_sql = "SELECT count(*) FROM fetch_dead_letters_due(now(), 100)";
+    assert_eq!(db.scalar::<i64>(due_sql).await, 0);
 }
 
 #[suite::test(each_era(B, C, D, S, EPlus))]
@@ -227,32 +319,31 @@ async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
         .await
         .to_string();
 
-    let steps: [&[&str]; 8] = [
+    // Their undo hands a dead letter back to the service.
+    let stops: [&[&str]; 4] = [
         &["dlq", "hold", &pending],
         &["dlq", "hold", "--until-deploy", &pending],
         &["dlq", "give-up", &pending],
-        &["dlq", "note", &pending, "seen"],
-        &["dlq", "unhold", "--assume-own", &held],
-        &[
-            "dlq",
-            "retry-by-service",
-            "--at",
-            "+1h",
-            "--assume-own",
-            &pending,
-        ],
+        &["dlq", "hold", "--status", "pending"],
+    ];
+    for step in stops {
+        assert_undo_restores_despite(&db, step, "", &RETRY_HAZARDS).await;
+    }
+
+    assert_undo_restores(&db, &["dlq", "note", &pending, "seen"]).await;
+
+    let handovers: [&[&str]; 3] = [
+        &["dlq", "unhold", "--include-postponed", &held],
+        &["dlq", "retry-by-service", "--at", "+1h", &pending],
         &[
             "dlq",
             "retry-by-service",
             "--override-disposition",
-            "--assume-own",
             &given_up,
         ],
-        &["dlq", "hold", "--status", "pending"],
     ];
-
-    for step in steps {
-        assert_undo_restores(&db, step).await;
+    for step in handovers {
+        assert_undo_restores(&db, &[step, &["--assume-own"], &RETRY_HAZARDS].concat()).await;
     }
 }
 
@@ -283,37 +374,24 @@ async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
             .await;
     }
 
-    assert_undo_restores(&db, &["dlq", "sweep", "--generation", "2.0"]).await;
-    assert_undo_restores(
-        &db,
-        &[
-            "dlq",
-            "sweep",
-            "--generation",
-            "2.0",
-            "--table",
-            "inbox",
-            "--chunk",
-            "1",
-        ],
-    )
-    .await;
+    let sweep = ["dlq", "sweep", "--generation", "2.0"];
+    for flags in [&[][..], &["--table", "inbox", "--chunk", "1"]] {
+        assert_undo_restores(&db, &[&sweep[..], &RETRY_HAZARDS, flags].concat()).await;
+    }
 }
 
 #[suite::test(each_era)]
 async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
     for table in message_tables(&db) {
-        for status in [0, 2] {
-            let row = table
-                .dead_letter()
-                .at("-1h")
-                .status(status)
-                .column("operator_notes", "first\nsecond");
-            let letter = db.insert(row).await.to_string();
-            let args = ["dlq", "edit", &letter, "--body", "-"];
+        let row = table
+            .dead_letter()
+            .at("-1h")
+            .needs_decision()
+            .column("operator_notes", "first\nsecond");
+        let letter = db.insert(row).await.to_string();
+        let args = ["dlq", "edit", &letter, "--body", "-"];
 
-            assert_undo_restores_with(&db, &[&args[..], &OVERRIDES[..]].concat(), BODY).await;
-        }
+        assert_undo_restores_with(&db, &[&args[..], &OVERRIDES[..]].concat(), BODY).await;
     }
 
     // An older dead letter of the message is given up with it.
@@ -322,12 +400,18 @@ async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
         DeadLetter::outbox()
             .source(message)
             .at("-2h")
+            .needs_decision()
             .column("operator_notes", "look"),
     )
     .await;
 
     let newest = db
-        .insert(DeadLetter::outbox().source(message).at("-1h"))
+        .insert(
+            DeadLetter::outbox()
+                .source(message)
+                .at("-1h")
+                .needs_decision(),
+        )
         .await
         .to_string();
     let args = ["dlq", "edit", &newest, "--body", "-", "--supersede-older"];
@@ -364,7 +448,11 @@ async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
 
     assert_undo_restores_with(
         &db,
-        &[&import[..], &["--as-they-were", "--chunk", "2"]].concat(),
+        &[
+            &import[..],
+            &["--as-they-were", "--allow-lossy", "--chunk", "2"],
+        ]
+        .concat(),
         &lines,
     )
     .await;
@@ -382,7 +470,10 @@ async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
 #[suite::test(each_era)]
 async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
     for table in message_tables(&db) {
-        let letter = db.insert(table.dead_letter().at("-1h")).await.to_string();
+        let letter = db
+            .insert(table.dead_letter().at("-1h").needs_decision())
+            .await
+            .to_string();
         if table == WorkTable::Inbox {
             db.execute("UPDATE wh_dead_letters SET metadata = 'null'")
                 .await;
@@ -431,15 +522,25 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
     };
 
     for (keep, free) in [
-        (vec!["park", &row, "--actor", "ada"], vec!["unpark", &row]),
+        (
+            vec!["park", &row, "--actor", "ada"],
+            vec!["unpark", &row, "--actor", "ada"],
+        ),
         (
             vec!["stream", "quarantine", &stream, "--actor", "ada"],
-            vec!["stream", "release", &stream],
+            vec!["stream", "release", &stream, "--actor", "ada"],
         ),
-        (vec!["dlq", "hold", &letter], vec!["dlq", "unhold", &letter]),
+        (
+            vec!["dlq", "hold", &letter],
+            [&["dlq", "unhold", &letter], &RETRY_HAZARDS[..]].concat(),
+        ),
         (
             vec!["dlq", "give-up", &letter],
-            vec!["dlq", "unhold", "--override-disposition", &letter],
+            [
+                &["dlq", "unhold", "--override-disposition", &letter],
+                &RETRY_HAZARDS[..],
+            ]
+            .concat(),
         ),
     ] {
         run_change(&db, &keep);

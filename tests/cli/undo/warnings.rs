@@ -22,13 +22,18 @@ async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
             Row::outbox().occurrence_of(schedule, 1),
             &["promote", "--generation", "1"],
         ),
-        (Row::inbox().parked(), &["unpark"]),
+        (Row::inbox().parked(), &["unpark", "--include-postponed"]),
     ];
 
     for (row, verb) in steps {
         let id = db.insert(row).await.to_string();
         let before = db.checksum_wh_tables().await;
         let operation = run_change(&db, &[verb, &[&id]].concat());
+        let flags: &[&str] = if verb[0] == "promote" {
+            &["--allow-unknown-order"]
+        } else {
+            &[]
+        };
         let plan = [
             "operation",
             "undo",
@@ -39,10 +44,14 @@ async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
             "-o",
             "json",
         ];
-        let plan = Whizbang::new(&db).args(plan).run().expect_status(0);
+        let plan = Whizbang::new(&db)
+            .args(plan)
+            .args(flags)
+            .run()
+            .expect_status(0);
         screens.add(&plan);
 
-        undo(&db, &operation, &[]).expect_status(0);
+        undo(&db, &operation, flags).expect_status(0);
         assert_eq!(db.checksum_wh_tables().await, before, "{verb:?}");
     }
 

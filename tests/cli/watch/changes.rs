@@ -47,18 +47,17 @@ async fn a_key_runs_the_command_in_a_dialog_and_can_be_undone() {
     assert_eq!(db.scalar::<i64>(OPERATION_COUNT_SQL).await, 0);
 
     screen.use_offer("d promote");
+    screen.include_stop();
     screen.confirm("INC-1");
     screen.expect_number("Stuck streams", None);
     assert_eq!(db.scalar::<i64>(PARKED_COUNT_SQL).await, 0);
     let recorded_sql = "SELECT actor || ' ' || reason FROM whizbang_operator.operations";
     assert_eq!(db.scalar::<String>(recorded_sql).await, "ada INC-1");
 
-    // Once its followers have been claimed, nothing shows whether they have run.
+    // Nothing shows whether its followers have run, but it returns parked.
     db.execute("UPDATE wh_outbox SET attempts = 1").await;
     screen.select_problem("Your changes");
     screen.use_offer("u undo");
-    screen.expect_screen("accept the risk");
-    screen.press("\u{1b}[C", "(•) accept the risk");
     screen.confirm("a mistake");
     screen.expect_number("Stuck streams", Some(1));
     screen.expect_screen("(undone)");

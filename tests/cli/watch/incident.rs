@@ -40,6 +40,7 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     screen.select_problem("Stuck streams");
     screen.use_offer("d promote");
     screen.expect_screen("finance has");
+    screen.include_stop();
     screen.confirm("finance has decided");
     screen.expect_number("Stuck streams", None);
 

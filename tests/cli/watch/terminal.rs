@@ -69,6 +69,7 @@ async fn a_signal_does_not_hide_what_was_changed(db: TestDatabase) {
     let mut screen = open_screen(&db, &[]);
     screen.select_problem("Stuck streams");
     screen.use_offer("d promote");
+    screen.include_stop();
     screen.confirm("INC-1");
     screen.expect_screen("Moved message");
     screen.signal(Signal::SIGTERM);

@@ -8,7 +8,6 @@ use super::flags::DEFAULT_CHUNK_SIZE;
 use super::pace::BulkPace;
 use super::pacer::{ChunkLimits, EarlyStop, Pacer, PacerStep, Resumption};
 use super::second_connection::SecondConnection;
-use crate::changes::ConfiguredGuards;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
 use crate::changes::engine::locks::OnLocked;
 use crate::changes::report::remarks::RunRemarks;
@@ -39,7 +38,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(300);
 pub async fn apply(
     context: &mut Context<'_>,
     verb: &dyn AnyVerb,
-    overrides: &[&'static str],
+    terms: BatchTerms<'_>,
     spec: &OperationSpec,
     requested_chunk_size: Option<u32>,
     pace: BulkPace,
@@ -48,8 +47,7 @@ pub async fn apply(
     let operation = spec.operation_id;
     let chunks = OperationChunks {
         verb,
-        overrides,
-        guards: ConfiguredGuards::for_selection(&context.settings, &spec.selection),
+        terms,
         spec,
         attribution: attribution_with_pace(spec, pace),
         size: resolve_chunk_size(context, verb, requested_chunk_size, pace).await?,
@@ -174,8 +172,7 @@ fn suggest_after_stop(console: &mut Console, operation: Uuid, stop: &EarlyStop) 
 /// The chunks of one operation.
 pub(super) struct OperationChunks<'a> {
     verb: &'a dyn AnyVerb,
-    overrides: &'a [&'static str],
-    guards: ConfiguredGuards,
+    terms: BatchTerms<'a>,
     spec: &'a OperationSpec,
     attribution: Attribution,
     pub size: u32,
@@ -197,7 +194,7 @@ impl OperationChunks<'_> {
     ) -> Result<Option<ChunkResult>> {
         let mut chunk_remarks = RunRemarks::default();
         let work = async |tx: &mut AuditedTx<'_>, claim: &MemberClaim| {
-            let terms = BatchTerms::new(self.overrides, Some(&self.guards));
+            let terms = self.terms;
             let outcomes = self.verb.change(tx, claim, terms, on_locked).await?;
             chunk_remarks = RunRemarks::from_outcomes(&outcomes);
             Ok(outcomes)

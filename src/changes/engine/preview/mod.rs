@@ -26,6 +26,7 @@ pub use self::skips::{SkipReason, SkipReasons};
 use super::outcome::{done, refused, without_consequences};
 use super::trial::Trial;
 use crate::changes::ConfiguredGuards;
+use crate::changes::consent::others::StoppedItems;
 use crate::changes::consent::requirements::RunRequirements;
 use crate::changes::engine::any_verb::{AnyVerb, BatchPreview, BatchTerms, PreviewState};
 use crate::changes::report::summary::{CountBasis, ItemSummary};
@@ -70,6 +71,7 @@ pub struct Preview {
     pub canary_size: usize,
     requirements: RunRequirements,
     pub skips: SkipReasons,
+    pub stopped: StoppedItems,
     /// The items that have each objection. One item can have several.
     objections: BTreeMap<ObjectionKey, u64>,
     /// Items that had no objection but did not succeed in the trial, counted by reason.
@@ -494,6 +496,7 @@ impl Preview {
         let mut objections = item.decisive_objections(overrides);
         objections.retain(|objection| !(objection.can_be_confirmed() && self.state.will_prompt));
 
+        self.stopped.add(&objections);
         for objection in &objections {
             let key = ObjectionKey {
                 code: objection.code.name(),

@@ -1,6 +1,5 @@
 //! Previews the items that a stored operation has yet to change.
 
-use serde_json::Value;
 use uuid::Uuid;
 
 use super::{Preview, PreviewDetail, PreviewOptions};
@@ -19,11 +18,11 @@ impl Preview {
         context: &mut Context<'_>,
         verb: &dyn AnyVerb,
         operation: Uuid,
-        selection: &Value,
+        guards: &ConfiguredGuards,
     ) -> Result<Self> {
         let options = PreviewOptions {
             overrides: &verb.overrides(),
-            guards: &ConfiguredGuards::for_selection(&context.settings, selection),
+            guards,
             trial: &Trial::default(),
             // The overrides of a stored plan are fixed, so no prompt can add one.
             will_prompt: false,

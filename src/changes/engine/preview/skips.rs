@@ -41,9 +41,9 @@ pub struct SkipReason {
 impl SkipReasons {
     pub(super) fn add(&mut self, id: impl ToString, objections: &[&Objection]) {
         let mut objections = objections.to_vec();
-        objections.dedup_by_key(|objection| objection.about_many);
+        objections.dedup_by_key(|objection| objection.describe_many());
 
-        let key = objections.iter().map(|known| known.about_many.to_owned());
+        let key = objections.iter().map(|known| known.describe_many());
         let group = self.groups.entry(key.collect()).or_insert_with(|| {
             let mut about_one = Sentences::default();
             for objection in &objections {
@@ -53,7 +53,9 @@ impl SkipReasons {
                 count: 0,
                 ids: Vec::new(),
                 about_one,
-                needs_details: objections.iter().any(|known| known.code.needs_details()),
+                needs_details: objections
+                    .iter()
+                    .any(|known| known.code.needs_details() && known.stop.is_none()),
                 flags: vec![None; objections.len()],
                 has_unknown_order: objections
                     .iter()

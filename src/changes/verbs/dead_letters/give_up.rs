@@ -7,8 +7,9 @@ use serde_json::Value;
 use super::NoteAuthor;
 use super::purge::OwnerGuard;
 use super::rule::DeadLetterRule;
+use crate::changes::Release;
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::{handover, other_incarnations};
+use crate::changes::verbs::guards::handover;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
@@ -47,8 +48,8 @@ impl DeadLetterRule for GiveUpVerb {
         Some(MessageStop::GiveUp)
     }
 
-    fn hands_over(&self) -> bool {
-        false
+    fn hands_over(&self, _: &ResolvedLetter) -> Option<Release> {
+        None
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -73,7 +74,6 @@ impl DeadLetterRule for GiveUpVerb {
         tx: &mut ReadTx<'_>,
         mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
-        self.author.warn_about_postponed(tx, &mut planned);
         if tx.capabilities().shares_dead_letters_with.is_empty() {
             // Another service's dead letter is only a copy here, and it still has its own.
             handover::warn_about_ownership(tx, &mut planned).await?;
@@ -83,7 +83,15 @@ impl DeadLetterRule for GiveUpVerb {
                 item.objections.extend(objection);
             }
         }
-        let with_other_letters = other_incarnations::warn(tx, &mut planned).await?;
+
+        // On an older service, a newer dead letter takes the place of another without marking it.
+        let newer = dead_letters::find_uncovered(tx, &mut planned).await?;
+        for resolved in planned.iter_mut().filter_map(|item| item.facts.as_mut()) {
+            let letter = &mut resolved.letter;
+            letter.replaced_by = letter
+                .replaced_by
+                .or(newer.get(&letter.dead_letter_id).copied());
+        }
 
         for item in &mut planned {
             let Some(resolved) = &item.facts else {
@@ -130,9 +138,6 @@ impl DeadLetterRule for GiveUpVerb {
                     "This only closes the dead letters. If their messages are in a queue, they \
                      still run.",
                 ),
-                None if with_other_letters.contains(&letter.dead_letter_id) => {
-                    Effect::detail("Only this dead letter is closed.")
-                }
                 None => never_retried(),
             });
         }
@@ -174,8 +179,7 @@ impl DeadLetterRule for GiveUpVerb {
     ) -> Result<Vec<ItemOutcome>> {
         let decision = OperatorDecision::GiveUp;
         let disposition = Disposition::MARK_PERMANENTLY_FAILED;
-        let note = self.author.to_note(tx);
-        dead_letters::apply_decision(tx, items, decision, disposition, &note, |_| None).await
+        dead_letters::apply_stop(tx, items, decision, disposition, &self.author).await
     }
 }
 

@@ -1,22 +1,24 @@
 //! The rules of `dlq hold`, which excludes dead letters from automatic recovery.
+//!
+//! A hold records the decisions that it covers, so that each person's outlasts the others'.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::rule::DeadLetterRule;
 use super::{DispositionGuard, NoteAuthor};
+use crate::changes::Release;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
-use crate::changes::verbs::guards::other_incarnations;
 use crate::domain::audit_record::SharedFields;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
-use crate::domain::postponement::{ChangeEffect, PostponementKind};
+use crate::domain::postponement::{ChangeEffect, Postponement, PostponementKind};
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::saga::closed::MessageStop;
-use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::domain::status::Disposition;
 use crate::error::Result;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::ResolvedLetter;
@@ -57,24 +59,31 @@ impl HoldVerb {
         }
     }
 
-    /// Whether an operator has already held the dead letter in the requested way.
-    fn is_held(&self, resolved: &ResolvedLetter) -> bool {
-        let ResolvedLetter {
-            letter,
-            postponement,
-            ..
-        } = resolved;
-        let kind = postponement.as_ref().map(|hold| hold.kind);
-        if self.options.until_deploy {
-            // The service's own hold has the same status and disposition.
-            return kind == Some(PostponementKind::HeldUntilDeploy);
+    /// Whether the hold covers an earlier decision, instead of replacing it.
+    fn covers(&self, earlier: &Postponement) -> bool {
+        !self.options.until_deploy || earlier.kind == PostponementKind::HeldUntilDeploy
+    }
+
+    /// Objects if the hold would add nothing.
+    fn object_if_held(&self, resolved: &ResolvedLetter, role: &str) -> Option<Objection> {
+        if let Some(successor) = resolved.letter.replaced_by {
+            let message = format!("Dead letter {successor} has replaced it.");
+            let objection = Objection::new(ObjectionCode::Held, message);
+            return Some(objection.with_plural("Newer dead letters have replaced them."));
         }
 
-        // A reservation ends with its operation, and a promotion doesn't keep a dead letter out of
-        // a replay by filter, so a hold adds something to either.
-        letter.recovery_status == RecoveryStatus::HELD
-            && letter.disposition == Disposition::HOLD_INDEFINITELY
-            && !kind.is_some_and(PostponementKind::awaits_replay)
+        let kind = if self.options.until_deploy {
+            PostponementKind::HeldUntilDeploy
+        } else {
+            PostponementKind::Held
+        };
+        let is_same =
+            |it: &Postponement| it.kind == kind && self.author.operator.has_made(it, role);
+        let objection = Objection::new(ObjectionCode::Held, "You already hold it.");
+        resolved
+            .postponements()
+            .any(is_same)
+            .then(|| objection.with_plural("You already hold them."))
     }
 }
 
@@ -87,8 +96,16 @@ impl DeadLetterRule for HoldVerb {
         Some(MessageStop::Hold)
     }
 
-    fn hands_over(&self) -> bool {
-        self.options.until_deploy
+    fn hands_over(&self, _: &ResolvedLetter) -> Option<Release> {
+        self.options.until_deploy.then_some(Release::AfterDeploy)
+    }
+
+    fn ended_postponements(&self, resolved: &ResolvedLetter) -> Vec<Postponement> {
+        resolved
+            .postponements()
+            .filter(|it| !self.covers(it))
+            .cloned()
+            .collect()
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -103,7 +120,7 @@ impl DeadLetterRule for HoldVerb {
         let open = selected.without_no_ops(NoOp::closed_states(self.guard.override_disposition));
         if self.options.until_deploy {
             open.without_no_ops([NoOp::Edited, NoOp::HeldUntilDeploy])
-                .sparing_postponed(ChangeEffect::Override)
+                .sparing_postponed(ChangeEffect::HoldUntilDeploy)
         } else {
             open.without_no_ops([NoOp::HeldByOperator])
         }
@@ -115,7 +132,7 @@ impl DeadLetterRule for HoldVerb {
         mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let stays_held = tx.capabilities().recovery_rules().sweep_keeps_held;
-        other_incarnations::warn(tx, &mut planned).await?;
+        let newer = dead_letters::find_uncovered(tx, &mut planned).await?;
 
         let may_end_at_restart =
             self.options.until_deploy && !stays_held && !is_generation_known(tx).await?;
@@ -145,11 +162,16 @@ impl DeadLetterRule for HoldVerb {
             let letter = &resolved.letter;
             item.objections
                 .extend(dead_letters::object_if_given_up(letter));
-            if self.is_held(resolved) {
-                item.objections.push(already_held_objection(resolved));
-            }
+            item.objections
+                .extend(self.object_if_held(resolved, &tx.capabilities().session_role));
 
             item.effects.push(effect.clone());
+            if let Some(newer) = newer.get(&letter.dead_letter_id) {
+                item.effects.push(Effect::risk(
+                    format!("Its message is stopped only if its newer dead letter, {newer}, is held too."),
+                    "Their messages are stopped only if their newer dead letters are held too.",
+                ));
+            }
             item.warnings
                 .extend(dead_letters::warn_if_handed_over(letter));
             if may_end_at_restart {
@@ -168,8 +190,6 @@ impl DeadLetterRule for HoldVerb {
             }
         }
 
-        self.author.warn_about_postponed(tx, &mut planned);
-
         // A deploy or a campaign ends such a hold without any checks, so run them now.
         let requeue = RequeueTime::AtNextScan;
         if self.options.until_deploy && stays_held {
@@ -178,6 +198,21 @@ impl DeadLetterRule for HoldVerb {
             handover::check(tx, &mut planned, requeue, RecoveryAttempts::Kept).await?;
         } else {
             handover::warn_about_ownership(tx, &mut planned).await?;
+        }
+
+        // The retry's own hazards are no reason to refuse a hold that puts that retry off.
+        for item in &mut planned {
+            if stays_held
+                || item
+                    .facts
+                    .as_ref()
+                    .is_some_and(|it| it.letter.may_be_requeued())
+            {
+                let hazards = item.objections.extract_if(.., |it| it.is_about_retry());
+                let remaining =
+                    hazards.filter(|it| it.code == ObjectionCode::LossyRecovery && !stays_held);
+                item.warnings.extend(remaining.map(|it| it.to_warning()));
+            }
         }
 
         Ok(planned)
@@ -190,18 +225,16 @@ impl DeadLetterRule for HoldVerb {
     ) -> Result<Vec<ItemOutcome>> {
         let disposition = self.disposition();
         let decision = OperatorDecision::Hold;
-        let note = self.author.to_note(tx);
         let mut outcomes =
-            dead_letters::apply_decision(tx, items, decision, disposition, &note, |_| None).await?;
+            dead_letters::apply_stop(tx, items, decision, disposition, &self.author).await?;
 
         for ((_, item), outcome) in items.iter().zip(&mut outcomes) {
-            let earlier = item.facts.as_ref().and_then(|it| it.postponement.as_ref());
-            if let Some(covered) = earlier
-                && !self.options.until_deploy
+            if let Some(resolved) = &item.facts
                 && outcome.result == ItemResult::Done
             {
+                let covered = resolved.postponements().filter(|it| self.covers(it));
                 let fields = SharedFields {
-                    covered: Some(covered.into()),
+                    covered: covered.map(Into::into).collect(),
                     ..SharedFields::default()
                 };
                 fields.add_to(&mut outcome.after);
@@ -209,24 +242,4 @@ impl DeadLetterRule for HoldVerb {
         }
         Ok(outcomes)
     }
-}
-
-/// Names the holder, because a second hold would not outlast theirs.
-fn already_held_objection(resolved: &ResolvedLetter) -> Objection {
-    const GIVE_UP: &str = "If it must never run, give it up.";
-
-    let holder = resolved.postponement.as_ref();
-    let holder = holder.and_then(|hold| hold.actor.as_ref());
-    if let Some(successor) = resolved.letter.replaced_by {
-        let message = format!("Dead letter {successor} has replaced it.");
-        return Objection::new(ObjectionCode::Held, message)
-            .with_plural("Newer dead letters have replaced them.");
-    }
-
-    let message = match holder {
-        Some(who) => format!("{who} already holds it, and can end that hold. {GIVE_UP}"),
-        None => format!("It is already on hold. {GIVE_UP}"),
-    };
-    Objection::new(ObjectionCode::Held, message)
-        .with_plural("They are already on hold, so give them up if they must never run.")
 }

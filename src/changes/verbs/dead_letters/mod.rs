@@ -4,6 +4,7 @@
 pub mod give_up;
 pub mod hold;
 pub mod note;
+pub mod older;
 pub mod purge;
 pub mod release_cohort;
 pub mod restore;
@@ -55,7 +56,7 @@ overrides! {
 
 /// The actor of a decision, and the line that is appended to the notes of its dead letters.
 pub struct NoteAuthor {
-    operator: Operator,
+    pub operator: Operator,
     /// `None` stands for the action and its reason, which may not be known until the prompt.
     text: Option<String>,
 }
@@ -80,24 +81,6 @@ impl NoteAuthor {
             text: Some(text),
             ..Self::with_reason(context)?
         })
-    }
-
-    /// Names whoever else has postponed a dead letter, because the change overrides their decision.
-    fn warn_about_postponed<F: AsRef<ResolvedLetter>>(
-        &self,
-        tx: &ReadTx<'_>,
-        planned: &mut [PlannedItem<F>],
-    ) {
-        let role = &tx.capabilities().session_role;
-        for item in planned {
-            let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
-                continue;
-            };
-            let postponements = found.postponement.iter().chain(&found.covered);
-            let of_others = postponements.filter_map(|it| self.operator.of_others(it, role));
-            item.warnings
-                .extend(of_others.filter_map(|it| it.to_warning(None)));
-        }
     }
 
     pub fn to_note(&self, tx: &AuditedTx<'_>) -> OperatorNote {
@@ -381,6 +364,66 @@ pub async fn apply_decision<F: AsRef<ResolvedLetter>>(
         OperatorDecision::Recover => RecoveryStatus::PENDING,
     };
     Ok(build_outcomes(items, &changed, |_| (status, disposition)))
+}
+
+/// Like [`apply_decision`], for a hold or a give-up, which also covers the older dead letters.
+async fn apply_stop(
+    tx: &mut AuditedTx<'_>,
+    items: &[(i32, &PlannedItem<ResolvedLetter>)],
+    decision: OperatorDecision,
+    disposition: Disposition,
+    author: &NoteAuthor,
+) -> Result<Vec<ItemOutcome>> {
+    let note = author.to_note(tx);
+    let mut outcomes = apply_decision(tx, items, decision, disposition, &note, |_| None).await?;
+    let decided = outcomes
+        .iter_mut()
+        .filter_map(|outcome| Some((outcome.target.as_ref()?.dead_letter_id?, outcome)));
+    older::decide_too(tx, decided.collect(), decision, disposition, &note).await?;
+    Ok(outcomes)
+}
+
+/// Finds the other dead letters that a decision doesn't cover, and from which a message can still
+/// run. Warns about unreadable ones, and returns the newer ones by the ids of those that are planned.
+async fn find_uncovered(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [PlannedItem<ResolvedLetter>],
+) -> Result<BTreeMap<Uuid, Uuid>> {
+    let letters = || {
+        planned
+            .iter()
+            .filter_map(|item| Some(&item.facts.as_ref()?.letter))
+    };
+    let messages = BTreeSet::from_iter(letters().map(|letter| letter.source_id));
+    let by_message = dead_letters::resolve_ids(tx, &Vec::from_iter(messages)).await?;
+
+    let newer_of = |letter: &DeadLetter| {
+        let mut others = by_message
+            .get(&letter.source_id)?
+            .resolved
+            .iter()
+            .map(|it| &it.letter);
+        let newer = others.find(|other| {
+            replay_table(other) == replay_table(letter)
+                && other.chronological_key() > letter.chronological_key()
+                && !other.state.is_closed()
+        });
+        Some((letter.dead_letter_id, newer?.dead_letter_id))
+    };
+    let newer = letters().filter_map(newer_of).collect();
+
+    for item in planned {
+        let message = item.facts.as_ref().map(|it| it.letter.source_id);
+        let matches = message.and_then(|id| by_message.get(&id));
+        for other in matches.iter().flat_map(|it| &it.unreadable) {
+            let other = other.describe();
+            item.warnings.push(Warning::new(
+                format!("The service may requeue the message from its other dead letter {other}."),
+                "The service may requeue their messages from other dead letters.",
+            ));
+        }
+    }
+    Ok(newer)
 }
 
 /// Applies the same update as the service's sweep for `generation`, and adds a line to the notes.

@@ -5,11 +5,13 @@ use serde_json::{Value, json};
 
 use super::NoteAuthor;
 use super::rule::DeadLetterRule;
+use crate::changes::Release;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::objection::Warning;
+use crate::domain::postponement::Postponement;
 use crate::error::Result;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::{AuditedTx, ReadTx};
@@ -31,8 +33,12 @@ impl DeadLetterRule for NoteVerb {
     /// The outcome of a recovery is worth recording.
     const ACCEPTS_RECOVERED: bool = true;
 
-    fn hands_over(&self) -> bool {
-        false
+    fn hands_over(&self, _: &ResolvedLetter) -> Option<Release> {
+        None
+    }
+
+    fn ended_postponements(&self, _: &ResolvedLetter) -> Vec<Postponement> {
+        Vec::new()
     }
 
     fn parameters(&self) -> Value {

@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use super::dead_letter_ids;
 use super::rule::DeadLetterRule;
+use crate::changes::Release;
 use crate::changes::not_done;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover;
@@ -49,8 +50,8 @@ impl DeadLetterRule for PurgeVerb {
     const ACTION: ChangeAction = ChangeAction::Purge;
     const ACCEPTS_RECOVERED: bool = true;
 
-    fn hands_over(&self) -> bool {
-        false
+    fn hands_over(&self, _: &ResolvedLetter) -> Option<Release> {
+        None
     }
 
     fn overrides(&self) -> Vec<&'static str> {

@@ -9,17 +9,15 @@ use serde_json::{Value, json};
 use super::NoteAuthor;
 use super::rule::DeadLetterRule;
 use crate::base::duration::format_exact;
+use crate::changes::Release;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode};
-use crate::domain::recovery_policy::PolicyStep;
 use crate::domain::replay::earlier::RequeueTime;
-use crate::domain::rerun::ALLOW_LOSSY;
 use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
-use crate::invocation::suggest::command;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::wakeups;
 use crate::store::{AuditedTx, ReadTx};
@@ -44,8 +42,8 @@ impl DeadLetterRule for ReleaseCohortVerb {
     /// There is a single chunk, because the service releases a cohort completely or not at all.
     const CHUNK_SIZE: u32 = i32::MAX.unsigned_abs();
 
-    fn hands_over(&self) -> bool {
-        true
+    fn hands_over(&self, _: &ResolvedLetter) -> Option<Release> {
+        Some(Release::Revived)
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -72,7 +70,6 @@ impl DeadLetterRule for ReleaseCohortVerb {
             format!("They become due {when}, with new retry counts."),
         );
 
-        self.author.warn_about_postponed(tx, &mut planned);
         for item in &mut planned {
             let Some(resolved) = &item.facts else {
                 continue;
@@ -88,19 +85,6 @@ impl DeadLetterRule for ReleaseCohortVerb {
             }
 
             let step = RecoveryAttempts::Reset.next_step(rules, letter);
-            if rules.damages(&letter.source_table) && matches!(step, PolicyStep::Recover { .. }) {
-                let message = format!(
-                    "This version of the service would send it in a form that receivers can't \
-                     read. {} avoids that.",
-                    command!("replay {}", letter.dead_letter_id)
-                );
-                item.objections.push(Objection::unless(
-                    ALLOW_LOSSY,
-                    ObjectionCode::LossyRecovery,
-                    message,
-                ));
-            }
-
             item.effects.push(effect.clone());
             item.effects.extend(handover::describe_scan(step));
         }

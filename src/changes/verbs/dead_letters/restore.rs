@@ -57,7 +57,7 @@ impl Verb for RestoreVerb {
             });
         }
 
-        rerun::refuse_purged(tx, &mut planned).await?;
+        rerun::refuse_unless_unpurged(tx, &mut planned).await?;
         Ok(planned)
     }
 

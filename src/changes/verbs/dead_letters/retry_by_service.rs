@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::rule::DeadLetterRule;
 use super::{DispositionGuard, NoteAuthor};
 use crate::base::instant::Instant;
+use crate::changes::Release;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
 use crate::changes::verbs::work_rows::retry::RetryOptions;
@@ -41,8 +42,8 @@ impl DeadLetterRule for RetryByServiceVerb {
 
     const ACTION: ChangeAction = ChangeAction::RetryByService;
 
-    fn hands_over(&self) -> bool {
-        true
+    fn hands_over(&self, _: &ResolvedLetter) -> Option<Release> {
+        Some(Release::Revived)
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -76,7 +77,6 @@ impl DeadLetterRule for RetryByServiceVerb {
         let at = self.at.at();
         let live_instance_count = instances::fetch_live_ids(tx).await?.len();
         let may_end_at_restart = at.is_some() && !is_generation_known(tx).await?;
-        self.author.warn_about_postponed(tx, &mut planned);
 
         for item in &mut planned {
             let Some(resolved) = &item.facts else {

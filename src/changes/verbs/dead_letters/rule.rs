@@ -6,8 +6,9 @@ use super::{find, find_unrecovered, lock};
 use crate::base::instant::Instant;
 use crate::changes::engine::bulk::DEFAULT_CHUNK_SIZE;
 use crate::changes::verbs::guards::handover::unrecovered_dead_letter_id;
-use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb};
+use crate::changes::{ItemBatch, Locks, OnLocked, Release, RunnableMessage, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::postponement::Postponement;
 use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::saga::closed::MessageStop;
 use crate::error::Result;
@@ -32,8 +33,13 @@ pub trait DeadLetterRule {
     /// The default number of items in one transaction.
     const CHUNK_SIZE: u32 = DEFAULT_CHUNK_SIZE;
 
-    /// Whether the service may recover the dead letters after the change.
-    fn hands_over(&self) -> bool;
+    /// How the service may recover the dead letter after the change, if it may.
+    fn hands_over(&self, facts: &Self::Facts) -> Option<Release>;
+
+    /// By default, a change replaces every earlier decision.
+    fn ended_postponements(&self, facts: &Self::Facts) -> Vec<Postponement> {
+        facts.as_ref().postponements().cloned().collect()
+    }
 
     fn overrides(&self) -> Vec<&'static str> {
         Vec::new()
@@ -119,8 +125,13 @@ impl<R: DeadLetterRule> Verb for R {
 
     fn makes_runnable<'i>(&self, item: &'i PlannedItem<R::Facts>) -> Option<RunnableMessage<'i>> {
         let source = MessageSource::DeadLetter(unrecovered_dead_letter_id(item)?);
-        self.hands_over()
-            .then(|| RunnableMessage::new(source, RerunRoute::Recovery))
+        let release = self.hands_over(item.facts.as_ref()?)?;
+        Some(RunnableMessage::new(source, RerunRoute::Recovery).released_as(release))
+    }
+
+    fn ended_postponements(&self, item: &PlannedItem<R::Facts>) -> Vec<Postponement> {
+        let ended = |facts| DeadLetterRule::ended_postponements(self, facts);
+        item.facts.as_ref().map(ended).unwrap_or_default()
     }
 
     fn add_batch_notes(&self, planned: &mut [PlannedItem<R::Facts>], overrides: &[&'static str]) {

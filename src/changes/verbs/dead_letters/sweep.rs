@@ -6,6 +6,7 @@ use uuid::Uuid;
 
 use super::rule::DeadLetterRule;
 use super::{NoteAuthor, dead_letter_id};
+use crate::changes::Release;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
@@ -34,8 +35,8 @@ impl DeadLetterRule for SweepVerb {
 
     const ACTION: ChangeAction = ChangeAction::Sweep;
 
-    fn hands_over(&self) -> bool {
-        true
+    fn hands_over(&self, _: &ResolvedLetter) -> Option<Release> {
+        Some(Release::Revived)
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -55,7 +56,6 @@ impl DeadLetterRule for SweepVerb {
         let sweepable =
             dispositions::find_sweepable(tx, &dead_letter_ids, &self.options.generation).await?;
 
-        self.author.warn_about_postponed(tx, &mut planned);
         for item in &mut planned {
             let Some(resolved) = &item.facts else {
                 continue;

@@ -1,45 +1,36 @@
 //! The rules of `dlq unhold`, which returns held dead letters to automatic recovery.
 //!
-//! If a filter ends the operator's own hold, a colleague's decision below that hold applies again.
+//! If it ends the operator's own hold, the decisions of others still apply.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::rule::DeadLetterRule;
 use super::{DispositionGuard, NoteAuthor};
 use crate::base::instant::Instant;
-use crate::changes::moved;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
+use crate::changes::{Release, moved};
 use crate::domain::audit_record::SharedFields;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::NextRecovery;
 use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
-use crate::domain::postponement::{ChangeEffect, Operator, Postponement, PostponementKind};
+use crate::domain::postponement::{Postponement, PostponementKind};
 use crate::domain::recovery_policy::next_step;
 use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::Disposition;
+use crate::domain::stop::Releaser;
 use crate::error::Result;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::dispositions::{self, OperatorDecision};
 use crate::store::{AuditedTx, ReadTx};
 
-#[derive(Deserialize, Serialize)]
-pub struct UnholdOptions {
-    /// The operator below whose holds the decisions of others are restored. A plan stores this,
-    /// because someone else may apply it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub restores_below: Option<Operator>,
-}
-
 pub struct UnholdVerb {
-    pub options: UnholdOptions,
+    pub releaser: Releaser,
     pub guard: DispositionGuard,
     pub handover: HandoverGuard,
     pub author: NoteAuthor,
@@ -49,25 +40,41 @@ pub struct HeldLetter {
     resolved: ResolvedLetter,
     /// Its recovery time from before the hold, if that is still in the future.
     next_recovery_at: Option<Instant>,
-    /// The colleague's decision that it returns to.
+    ended: Vec<Postponement>,
+    /// The decision that it returns to, which is the strongest of those that remain.
     restored: Option<Postponement>,
+    /// The others that remain.
+    covered: Vec<Postponement>,
 }
 
 impl UnholdVerb {
-    /// Takes the postponement that the hold covers, if it applies again afterwards.
-    fn take_restored(&self, tx: &ReadTx<'_>, found: &mut ResolvedLetter) -> Option<Postponement> {
-        let role = &tx.capabilities().session_role;
-        let hold = found.postponement.as_ref()?;
-        let is_below_own_hold = |covered: &Postponement| {
-            let operator = self.options.restores_below.as_ref();
-            operator.is_some_and(|it| it.has_made(hold, role) && !it.has_made(covered, role))
-        };
+    /// Divides a dead letter's postponements into those that end and those that remain.
+    fn release(
+        &self,
+        resolved: ResolvedLetter,
+        next_recovery_at: Option<Instant>,
+        role: &str,
+    ) -> HeldLetter {
+        let all = Vec::from_iter(resolved.postponements().cloned());
+        let is_ended = self.releaser.choose_ended(&all, role);
 
-        // Any unhold keeps a retry time, so that keeps its owner too.
-        found.covered.take_if(|covered| {
-            covered.kind == PostponementKind::Rescheduled
-                || covered.kind.restorable_action().is_some() && is_below_own_hold(covered)
-        })
+        let (mut ended, mut remaining) = (Vec::new(), Vec::new());
+        for (postponement, is_ended) in all.into_iter().zip(is_ended) {
+            if is_ended || postponement.kind.restorable_action().is_none() {
+                ended.push(postponement);
+            } else {
+                remaining.push(postponement);
+            }
+        }
+        remaining.sort_by_key(|it| RESULTS.iter().position(|(kind, ..)| *kind == Some(it.kind)));
+
+        HeldLetter {
+            resolved,
+            next_recovery_at,
+            ended,
+            restored: remaining.pop(),
+            covered: remaining,
+        }
     }
 
     /// Adds the objections and warnings for the dead letters that go to the service.
@@ -103,23 +110,23 @@ impl DeadLetterRule for UnholdVerb {
 
     const ACTION: ChangeAction = ChangeAction::Unhold;
 
-    fn hands_over(&self) -> bool {
-        true
+    fn hands_over(&self, held: &HeldLetter) -> Option<Release> {
+        let stays_stopped = held.restored.as_ref().is_some_and(|it| it.kind.is_stop());
+        (!stays_stopped).then_some(Release::Revived)
+    }
+
+    fn ended_postponements(&self, held: &HeldLetter) -> Vec<Postponement> {
+        held.ended.clone()
     }
 
     fn overrides(&self) -> Vec<&'static str> {
         [self.guard.override_flags(), self.handover.override_flags()].concat()
     }
 
-    fn parameters(&self) -> Value {
-        json!(self.options)
-    }
-
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         selected
             .without_no_ops(NoOp::closed_states(self.guard.override_disposition))
             .without_no_ops([NoOp::Requeued, NoOp::Edited, NoOp::NotHeld])
-            .sparing_postponed(ChangeEffect::Release)
     }
 
     async fn plan(
@@ -137,18 +144,14 @@ impl DeadLetterRule for UnholdVerb {
 
         let mut planned = Vec::with_capacity(found.len());
         for item in found {
-            let mut item = item.map_facts(|mut resolved| {
+            let mut item = item.map_facts(|resolved| {
                 let due = due_before_hold.get(&resolved.letter.dead_letter_id);
                 // Infinity only kept the scan away while a replayed message was waiting.
                 let next_recovery_at = due
                     .copied()
                     .flatten()
                     .filter(|time| *time > now && *time != Instant::Infinity);
-                HeldLetter {
-                    restored: self.take_restored(tx, &mut resolved),
-                    resolved,
-                    next_recovery_at,
-                }
+                self.release(resolved, next_recovery_at, &tx.capabilities().session_role)
             });
             if let Some(held) = &item.facts {
                 item.objections
@@ -156,7 +159,7 @@ impl DeadLetterRule for UnholdVerb {
                 item.objections.extend(held.object_if_not_held());
                 item.effects.extend(held.describe_effect());
                 let role = &tx.capabilities().session_role;
-                let name = |it| self.author.operator.of_others(it, role);
+                let name = |it| self.releaser.operator.of_others(it, role);
                 let restored = held.restored.as_ref().and_then(name);
                 item.warnings
                     .extend(restored.as_ref().map(restoration_warning));
@@ -164,7 +167,6 @@ impl DeadLetterRule for UnholdVerb {
             planned.push(item);
         }
 
-        self.author.warn_about_postponed(tx, &mut planned);
         self.check_handover(tx, &mut planned).await?;
         Ok(planned)
     }
@@ -176,7 +178,10 @@ impl DeadLetterRule for UnholdVerb {
     ) -> Result<Vec<ItemOutcome>> {
         let mut note = self.author.to_note(tx);
         for held in items.iter().filter_map(|(_, item)| item.facts.as_ref()) {
-            let line = held.restored.as_ref().and_then(Postponement::to_note_line);
+            let line = held
+                .restored
+                .as_ref()
+                .and_then(|it| it.to_note_line(tx.now()));
             let id = held.resolved.letter.dead_letter_id;
             note.restored_lines.extend(line.map(|line| (id, line)));
         }
@@ -197,11 +202,12 @@ impl DeadLetterRule for UnholdVerb {
                 dead_letters::apply_decision(tx, &group, decision, disposition, &note, due_at)
                     .await?;
             for ((ordinal, item), mut outcome) in group.into_iter().zip(outcomes) {
-                if let Some(restored) = restored_by(item)
+                if let Some(held) = &item.facts
                     && outcome.result == ItemResult::Done
                 {
                     let fields = SharedFields {
-                        restored: Some(restored.into()),
+                        restored: held.restored.as_ref().map(Into::into),
+                        covered: held.covered.iter().map(Into::into).collect(),
                         ..SharedFields::default()
                     };
                     fields.add_to(&mut outcome.after);
@@ -218,15 +224,16 @@ impl DeadLetterRule for UnholdVerb {
     }
 }
 
-/// What is written for each kind of decision that is restored, and for none.
-const RESULTS: [(Option<PostponementKind>, OperatorDecision, Disposition); 4] = {
+/// What is written for each kind of decision that is restored, and for none, from the weakest to the strongest.
+const RESULTS: [(Option<PostponementKind>, OperatorDecision, Disposition); 5] = {
     use OperatorDecision::{Hold, Recover};
-    use PostponementKind::{HeldUntilDeploy, Promoted, Rescheduled};
+    use PostponementKind::{Held, HeldUntilDeploy, Promoted, Rescheduled};
     [
         (None, Recover, Disposition::NONE),
         (Some(Rescheduled), Recover, Disposition::RETRY_NOW),
         (Some(HeldUntilDeploy), Hold, Disposition::NONE),
         (Some(Promoted), Hold, Disposition::HOLD_INDEFINITELY),
+        (Some(Held), Hold, Disposition::HOLD_INDEFINITELY),
     ]
 };
 
@@ -235,11 +242,10 @@ fn restored_by(item: &PlannedItem<HeldLetter>) -> Option<&Postponement> {
 }
 
 fn restoration_warning(restored: &Postponement) -> Warning {
-    let who = restored.actor.as_deref().unwrap_or("someone else");
-    let how = restored.kind.participle();
+    let decision = restored.describe_decision();
     Warning::new(
-        format!("It stays {how}, because {who} decided that before the hold."),
-        format!("They stay {how}, because {who} decided that before the hold."),
+        format!("It stays {decision}."),
+        format!("They stay {decision}."),
     )
 }
 
@@ -265,8 +271,8 @@ impl HeldLetter {
             && restored.until == Instant::Infinity
         {
             return Some(Effect::risk(
-                "An earlier hold remains, so the service won't retry it now.",
-                "Earlier holds remain, so the service won't retry them now.",
+                "Another hold remains, so the service won't retry it now.",
+                "Other holds remain, so the service won't retry them now.",
             ));
         }
 

@@ -24,9 +24,10 @@ use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::replay::objections::{already_ran_objection, ownership_objection};
 use crate::domain::replay::ownership::DeadLetterOwner;
 use crate::domain::rerun::{
-    RerunRoute, at_most_once_objection, object_if_edited, refused_row_objection,
+    RerunRoute, at_most_once_objection, damaging_retry_objection, object_if_edited,
+    refused_row_objection,
 };
-use crate::domain::tables::{SourceTable, WorkTable};
+use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::invocation::suggest::command;
@@ -49,7 +50,10 @@ overrides! {
         /// Include messages that would run before an earlier dead letter of their stream, or after
         /// newer messages
         allow_out_of_order = "allow-out-of-order",
-        /// Include messages that the service's retry could damage or lose, or whose receptors it would skip
+        /// Include messages if nothing shows whether newer ones of their stream have already run
+        allow_unknown_order = "allow-unknown-order",
+        /// Include messages that the service's retry would damage, whose receptors would be
+        /// skipped, or that the broker could lose
         allow_lossy = "allow-lossy",
         /// Include messages of sagas that have ended or were compensated
         include_closed_sagas = "include-closed-sagas",
@@ -74,7 +78,7 @@ pub async fn check<F: AsRef<ResolvedLetter>>(
         {
             let may_be_reordered = tx.capabilities().sorts_by_id()
                 && with_ids_out_of_order.contains(&resolved.letter.dead_letter_id);
-            let risk = describe_recovery_risk(rules, resolved, may_be_reordered);
+            let risk = describe_recovery_risk(rules, &resolved.letter, may_be_reordered);
             let step = attempts.next_step(rules, &resolved.letter);
             item.warnings
                 .extend(describe_consequences(rules, resolved, step, risk));
@@ -106,17 +110,19 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
     let route = RerunRoute::Recovery;
     let history =
         rerun::check_order(tx, planned, route, requeue, unrecovered_dead_letter_id).await?;
-    add_objections(tx, planned, history.letters).await?;
+    add_objections(tx, planned, history.letters, attempts).await?;
     Ok(history.with_ids_out_of_order)
 }
 
-/// Objects to messages that may belong to another service, could run twice, or must run at most
-/// once.
+/// Objects to messages that may belong to another service, could run twice, must run at most once,
+/// or would be damaged by the service's retry.
 pub async fn add_objections<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
     letters: replay_owners::ReplayCandidates,
+    attempts: RecoveryAttempts,
 ) -> Result<()> {
+    let rules = tx.capabilities().recovery_rules();
     let has_several_services = tx.capabilities().services.len() > 1;
     let owners = by_dead_letter(letters.candidates);
     let ids: Vec<Uuid> = dead_letters_in(planned)
@@ -167,9 +173,27 @@ pub async fn add_objections<F: AsRef<ResolvedLetter>>(
 
         let schedule = resolved.at_most_once.as_deref();
         item.objections.extend(schedule.map(at_most_once_objection));
+        if attempts.next_step(rules, letter).is_retry() {
+            item.objections.extend(object_to_damage(rules, resolved));
+        }
     }
 
     Ok(())
+}
+
+/// Objects if the service's retry would damage the message of a dead letter.
+pub fn object_to_damage(rules: RecoveryRules, resolved: &ResolvedLetter) -> Option<Objection> {
+    let letter = &resolved.letter;
+    let way_out = format!(
+        "run {} instead",
+        command!("replay {}", letter.dead_letter_id)
+    );
+    damaging_retry_objection(
+        rules,
+        replay_table(letter)?,
+        resolved.has_scope_only_in_hops,
+        &way_out,
+    )
 }
 
 pub fn unrecovered_dead_letter_id<F: AsRef<ResolvedLetter>>(item: &PlannedItem<F>) -> Option<Uuid> {
@@ -420,10 +444,10 @@ fn describe_consequences(
     rules: RecoveryRules,
     resolved: &ResolvedLetter,
     step: PolicyStep,
-    loss: Warning,
+    loss: Option<Warning>,
 ) -> Vec<Warning> {
     let letter = &resolved.letter;
-    let mut warnings = Vec::from_iter(step.is_retry().then_some(loss));
+    let mut warnings = Vec::from_iter(loss.filter(|_| step.is_retry()));
 
     // People read this among the effects.
     let about_many = if step.is_retry() {
@@ -448,63 +472,32 @@ fn describe_consequences(
     warnings
 }
 
-/// Describes the data that the service's recovery loses (facts §3.1, §3.6), and suggests a replay
-/// if that avoids the loss.
+/// Says that the service's retry appends a message to its stream (facts §3.1), and suggests a replay
+/// if that avoids it. An older service does worse, which is refused.
 fn describe_recovery_risk(
     rules: RecoveryRules,
-    resolved: &ResolvedLetter,
+    letter: &DeadLetter,
     may_be_reordered: bool,
-) -> Warning {
-    const SORTED_BY_ID: &str = "A replay may not keep the order either, because this version sorts \
-                                waiting messages by id.";
+) -> Option<Warning> {
+    const RISK: &str = "Recovery by the service loses a message's position in its stream.";
 
-    let letter = &resolved.letter;
-    let risk = match letter.source_table.known() {
-        Some(_) if rules.follows_message && resolved.has_scope_only_in_hops => {
-            "sends a command from before its upgrade without its tenant, user and priority, and \
-             loses its position in the stream"
-        }
-        Some(SourceTable::Broker) if rules.follows_message => {
-            "loses a message's position in its stream, and hides it from projections if it was \
-             imported without a session"
-        }
-        Some(_) if rules.follows_message && may_be_reordered => {
-            return Warning::general(format!(
-                "Recovery by the service loses a message's position in its stream. {SORTED_BY_ID}"
-            ));
-        }
-        Some(_) if rules.follows_message => "loses a message's position in its stream",
-        Some(SourceTable::Outbox) => {
-            "can lose a message, because it sends it without its tenant and with an envelope type \
-             that receivers can't read"
-        }
-        Some(SourceTable::Inbox) => {
-            "runs a message as a command, without its tenant and its position in the stream"
-        }
-        Some(SourceTable::Broker) => {
-            "runs a message as a command without its tenant, and discards it if it was imported \
-             under its envelope's type"
-        }
-        Some(SourceTable::Perspective) => "loses a row's partition and priority",
-        None => "loses an unknown part of a message",
-    };
-
-    let risk = format!("Recovery by the service {risk}.");
-    if needs_service_to_requeue(rules, letter) {
-        return Warning::general(risk);
+    if !rules.follows_message {
+        return None;
     }
-
-    let replay = command!("replay {}", letter.dead_letter_id);
-    if may_be_reordered {
-        return Warning::new(
-            format!("{risk} Use {replay} to keep the message intact."),
-            format!("{risk} A replay keeps the messages intact."),
-        );
-    }
-    Warning::new(
-        format!("{risk} Use {replay} to avoid that."),
-        format!("{risk} A replay avoids that."),
-    )
+    Some(if may_be_reordered {
+        Warning::general(format!(
+            "{RISK} A replay may not keep the order either, because this version sorts waiting \
+             messages by id."
+        ))
+    } else if needs_service_to_requeue(rules, letter) {
+        Warning::general(RISK)
+    } else {
+        let replay = command!("replay {}", letter.dead_letter_id);
+        Warning::new(
+            format!("{RISK} Use {replay} to avoid that."),
+            format!("{RISK} A replay avoids that."),
+        )
+    })
 }
 
 /// Objects if only the service can requeue the message, and its policy never does.

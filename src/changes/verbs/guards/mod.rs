@@ -2,5 +2,4 @@
 //! to every verb are in [the engine](crate::changes::engine::guards).
 
 pub mod handover;
-pub mod other_incarnations;
 pub mod rerun;

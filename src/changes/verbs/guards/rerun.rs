@@ -8,9 +8,7 @@ use crate::changes::verbs::replay::StreamOrder;
 use crate::domain::change::PlannedItem;
 use crate::domain::replay::earlier::{RequeueBatch, RequeueTime, follower_objection};
 use crate::domain::replay::order::LaterRan;
-use crate::domain::rerun::{
-    RerunRoute, StreamPurge, out_of_order_objection, purged_objection, unknown_order_objection,
-};
+use crate::domain::rerun::{RerunRoute, StreamPurge, out_of_order_objection, purged_objection};
 use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::store::ReadTx;
@@ -26,6 +24,11 @@ overrides! {
         /// Include messages that would run before an earlier dead letter of their stream, or after
         /// newer messages
         allow_out_of_order = "allow-out-of-order",
+        /// Include messages if nothing shows whether newer ones of their stream have already run
+        allow_unknown_order = "allow-unknown-order",
+        /// Include messages that the service's retry would damage, whose receptors would be
+        /// skipped, or that the broker could lose
+        allow_lossy = "allow-lossy",
         /// Include messages of sagas that have ended or were compensated
         include_closed_sagas = "include-closed-sagas",
     }
@@ -79,10 +82,13 @@ pub async fn check_order<F>(
         let Some((later, explanation)) = later_ran else {
             continue;
         };
-        item.objections
-            .extend(out_of_order_objection(later, &explanation, route));
-
         let requeue = requeue(item);
+        // If the service has no retry left, only what is certain is a reason to refuse.
+        if later != LaterRan::Unknown || requeue != Some(RequeueTime::Never) {
+            item.objections
+                .extend(out_of_order_objection(later, &explanation));
+        }
+
         let earlier = order.object_to_earlier_dead_letters(id, &batch);
         if requeue.is_some() {
             item.objections.extend(earlier);
@@ -100,10 +106,6 @@ pub async fn check_order<F>(
 
         if route == RerunRoute::InPlace && requeue.is_some() {
             item.objections.extend(order.object_to_earlier_requeued(id));
-        }
-
-        if later == LaterRan::Unknown && requeue != Some(RequeueTime::Never) {
-            item.warnings.push(unknown_order_objection().to_warning());
         }
     }
 
@@ -125,6 +127,27 @@ pub async fn refuse_purged<F>(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<F>
         {
             item.objections
                 .insert(0, purged_objection(StreamPurge { stream_id, at }));
+        }
+    }
+    Ok(())
+}
+
+/// Like [`refuse_purged`], and also refuses the items if this role can't see the purges.
+pub async fn refuse_unless_unpurged<F>(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [PlannedItem<F>],
+) -> Result<()> {
+    let Some(guard) = rerun::find_unchecked_purges(tx) else {
+        return refuse_purged(tx, planned).await;
+    };
+
+    for item in planned {
+        if item
+            .target
+            .as_ref()
+            .is_some_and(|target| target.stream_id.is_some())
+        {
+            item.objections.push(guard.objection());
         }
     }
     Ok(())

@@ -20,7 +20,7 @@ use crate::domain::change::ItemResult;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
-use crate::domain::rerun::{MessageSource, RerunRoute};
+use crate::domain::rerun::{MessageSource, RerunRoute, damaging_retry_objection};
 use crate::error::{Error, Result};
 use crate::flags::recorded;
 use crate::invocation::suggest::command;
@@ -223,12 +223,28 @@ impl Verb for ImportVerb {
                 {
                     candidate.line = Some(line);
                 }
-                planned.push(self.plan_item(*id, candidate));
+                let mut item = self.plan_item(*id, candidate);
+                let handed_over = item
+                    .facts
+                    .as_ref()
+                    .filter(|it| it.line.is_some() && it.is_due);
+                if let Some(source) = handed_over.and_then(|it| it.source_table.known()) {
+                    let rules = tx.capabilities().recovery_rules();
+                    let way_out = "import it without --as-they-were, and then use `replay`";
+                    let loses_scope = false;
+                    item.objections.extend(damaging_retry_objection(
+                        rules,
+                        source.replay_table(),
+                        loses_scope,
+                        way_out,
+                    ));
+                }
+                planned.push(item);
             }
         }
 
         // A purged stream must not get its data back, even as a dead letter that is on hold.
-        rerun::refuse_purged(tx, &mut planned).await?;
+        rerun::refuse_unless_unpurged(tx, &mut planned).await?;
         Ok(planned)
     }
 

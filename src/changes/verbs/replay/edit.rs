@@ -6,12 +6,14 @@ use uuid::Uuid;
 use super::options::ReplayOptions;
 use super::plan::ReplayItem;
 use super::verb::{ReplayVerb, to_requeue_message};
+use crate::changes::Release;
 use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::audit_record::{EditRecord, ReplayRecord};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::postponement::Postponement;
 use crate::domain::replay::facts::DeadLetterBody;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::WorkTable;
@@ -100,11 +102,15 @@ impl Verb for EditVerb {
     }
 
     fn makes_runnable<'i>(&self, item: &'i PlannedItem<ReplayItem>) -> Option<RunnableMessage<'i>> {
-        self.replay.makes_runnable(item)
+        Some(
+            self.replay
+                .makes_runnable(item)?
+                .released_as(Release::Copied),
+        )
     }
 
-    fn add_batch_notes(&self, planned: &mut [PlannedItem<ReplayItem>], overrides: &[&'static str]) {
-        ReplayVerb::name_holders(planned, overrides);
+    fn ended_postponements(&self, item: &PlannedItem<ReplayItem>) -> Vec<Postponement> {
+        self.replay.ended_postponements(item)
     }
 
     fn affects_followers(&self, _: &PlannedItem<ReplayItem>) -> bool {

@@ -19,7 +19,7 @@ overrides! {
         /// Give up older dead letters of the same message, from which the service could run it
         /// again
         supersede_older = "supersede-older",
-        /// Include dead letters that were given up, and those on hold that a filter matches
+        /// Include dead letters that were given up
         override_disposition = "override-disposition",
         /// Include dead letters that may be another service's
         assume_own = "assume-own",
@@ -49,11 +49,6 @@ pub struct ReplayOptions {
     /// several tables.
     #[arg(skip)]
     pub table: Option<SourceTable>,
-    // Skips the dead letters that an operator holds. It is set for a filter that does not select
-    // them explicitly. Stored plans have this option under the name `found_unasked`.
-    #[arg(skip)]
-    #[serde(default, rename = "found_unasked")]
-    pub skip_held: bool,
     // Includes transient failures that only the service has retried, however often. It is set only
     // without `--max-incarnations`, whose number is exact. It is recorded, because a plan from
     // before 0.11.0 may lack it although it has no such limit.
@@ -87,7 +82,7 @@ pub struct ReplayOptions {
     pub reset_observations: bool,
 }
 
-/// Records the default as a number too, because earlier versions require one.
+/// Records the default as a number too, so that a plan keeps its limit if the default changes.
 fn serialize_limit<S: Serializer>(
     limit: &Option<u32>,
     serializer: S,

@@ -290,7 +290,6 @@ impl<'a> ReplayPlanner<'a> {
                 skips_streamless_rows: tx.capabilities().skips_streamless_rows(),
                 follows_message,
                 sorts_by_id: tx.capabilities().sorts_by_id(),
-                skip_held: options.skip_held,
                 includes_outage: options.includes_outage,
                 is_one_per_second: options.is_one_per_second,
             },

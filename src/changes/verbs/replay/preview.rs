@@ -130,15 +130,14 @@ pub async fn preview_replays(
     }
 
     let options = ReplayOptions::default().including_outage();
-    let guards = ConfiguredGuards::new(&context.settings);
+    let guards = ConfiguredGuards::new(&context.settings, context.reader());
     let mut previews = BTreeMap::new();
     for (service, dead_letter_ids) in ids_by_service {
         let plan_replay = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(STATEMENT_TIMEOUT).await?;
             let verb = ReplayVerb::new(options, &context.settings)?;
             let batch = ItemBatch::from_ids(&dead_letter_ids);
-            let mut planned = guards::plan(tx, &verb, batch, Some(&guards)).await?;
-            ReplayVerb::name_holders(&mut planned, &[]);
+            let planned = guards::plan(tx, &verb, batch, Some(&guards)).await?;
 
             let to_preview = |item: &PlannedItem<ReplayItem>| {
                 let due_at = verb.happens_anyway_at(item);

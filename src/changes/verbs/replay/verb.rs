@@ -21,11 +21,10 @@ use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::judgement::Judge;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{ObjectionCode, Warning};
-use crate::domain::postponement::{ChangeEffect, PostponementKind};
+use crate::domain::postponement::{ChangeEffect, Operator, Postponement};
 use crate::domain::recovery_policy::longest_wait;
 use crate::domain::replay::choice::{DeadLetterChoice, replay_table};
 use crate::domain::replay::late_types::{LateTypes, MAY_ARRIVE_LATE};
-use crate::domain::replay::warnings::postponement_warning;
 use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
@@ -88,7 +87,7 @@ pub fn from_plan(parameters: &Value, settings: &Settings) -> Result<impl Verb + 
 impl ReplayVerb {
     /// Fails if the saga definitions cannot be read.
     pub fn new(options: ReplayOptions, settings: &Settings) -> Result<Self> {
-        let guard = ConfiguredGuards::new(settings);
+        let guard = ConfiguredGuards::new(settings, Operator::default());
         let sagas = guard.definitions(&options.overrides.override_flags())?;
 
         Ok(Self {
@@ -117,35 +116,6 @@ impl ReplayVerb {
     pub fn may_leave_letters_behind(&self) -> bool {
         self.has_met_other_letters.get()
     }
-
-    /// Says in an objection who holds the dead letter. A skipped item shows no warnings, and
-    /// whoever adds the suggested flag must know of a hold.
-    pub(super) fn name_holders(
-        planned: &mut [PlannedItem<ReplayItem>],
-        overrides: &[&'static str],
-    ) {
-        for item in planned {
-            let Some(replay) = &item.facts else { continue };
-            let details = &replay.message.details;
-            let is_explained = match details.postponement.as_ref().map(|hold| hold.kind) {
-                Some(PostponementKind::Promoted) => true,
-                Some(PostponementKind::Compensated)
-                    if item.has_objection(ObjectionCode::SagaClosed) =>
-                {
-                    true
-                }
-                _ => item.has_objection(ObjectionCode::Held),
-            };
-
-            let mut objections = item.objections.iter_mut();
-            if !is_explained
-                && let Some(hold) = postponement_warning(details)
-                && let Some(last) = objections.rfind(|it| it.applies_despite(overrides))
-            {
-                last.about_one.extend(hold.about_one.iter());
-            }
-        }
-    }
 }
 
 pub(super) fn dead_letter_id(item: &ReplayItem) -> Uuid {
@@ -161,6 +131,34 @@ fn affected_dead_letters(choice: &DeadLetterChoice) -> impl Iterator<Item = Uuid
     std::iter::once(&choice.chosen)
         .chain(&choice.other_open)
         .map(|candidate| candidate.letter.dead_letter_id)
+}
+
+/// Adds the stops of the other open dead letters of each message, because the replay closes those.
+async fn add_stops_of_superseded(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [PlannedItem<ReplayItem>],
+) -> Result<()> {
+    let mut item_of = BTreeMap::new();
+    for (index, item) in planned.iter().enumerate() {
+        let others = item
+            .facts
+            .iter()
+            .flat_map(|it| &it.message.choice.other_open);
+        item_of.extend(others.map(|other| (other.letter.dead_letter_id, index)));
+    }
+    if item_of.is_empty() {
+        return Ok(());
+    }
+
+    let ids = Vec::from_iter(item_of.keys().copied());
+    for (id, _, postponement) in dead_letters::fetch_postponement_layers(tx, &ids).await? {
+        if let Some(replay) = &mut planned[item_of[&id]].facts
+            && postponement.kind.is_stop()
+        {
+            replay.message.details.postponements.push(postponement.0);
+        }
+    }
+    Ok(())
 }
 
 impl Verb for ReplayVerb {
@@ -193,14 +191,11 @@ impl Verb for ReplayVerb {
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         let overrides = self.options.overrides;
-        let skips_held = self.options.skip_held && !overrides.override_disposition;
-
         selected
             .one_per_message(overrides.again)
             .without_no_ops(NoOp::closed_states(overrides.override_disposition))
             .without_no_ops([NoOp::Requeued, NoOp::HandedOver, NoOp::Edited])
-            .without_no_ops(skips_held.then_some(NoOp::OnHold))
-            .sparing_postponed((!overrides.override_disposition).then_some(ChangeEffect::Replay))
+            .sparing_postponed(ChangeEffect::Replay)
     }
 
     async fn plan(
@@ -210,6 +205,7 @@ impl Verb for ReplayVerb {
     ) -> Result<Vec<PlannedItem<ReplayItem>>> {
         let judge = self.judge.as_deref();
         let mut planned = plan(tx, batch.ids, &self.options, &self.resent_ids, judge).await?;
+        add_stops_of_superseded(tx, &mut planned).await?;
         for item in &mut planned {
             if item.facts.as_ref().is_some_and(|it| it.has_dead_neighbours) {
                 self.has_met_other_letters.set(true);
@@ -233,10 +229,15 @@ impl Verb for ReplayVerb {
         Some(message.with_evidence(&replay.message.evidence))
     }
 
-    /// Names the holders of refused messages, and warns how long the service may take to pick up
-    /// the messages that are handed to it.
+    fn ended_postponements(&self, item: &PlannedItem<ReplayItem>) -> Vec<Postponement> {
+        let details = item.facts.as_ref().map(|replay| &replay.message.details);
+        details
+            .map(|it| it.postponements.clone())
+            .unwrap_or_default()
+    }
+
+    /// Warns how long the service may take to pick up the messages that are handed to it.
     fn add_batch_notes(&self, planned: &mut [PlannedItem<ReplayItem>], overrides: &[&'static str]) {
-        Self::name_holders(planned, overrides);
         self.retried_anyway.update(planned, overrides);
 
         let handed_over = |item: &PlannedItem<ReplayItem>| {

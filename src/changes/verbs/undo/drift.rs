@@ -162,6 +162,8 @@ impl RowDrift {
                 row_exists: row.is_some_and(|row| row.here),
                 letter_exists,
                 placed_at: None,
+                ended_postponement: None,
+                returns_on_hold: false,
             }),
         }
     }

@@ -6,6 +6,7 @@
 
 mod drift;
 mod plan;
+mod stops;
 mod verb;
 
 use serde::{Deserialize, Serialize};
@@ -23,8 +24,9 @@ use crate::domain::rerun::BREAK_AT_MOST_ONCE;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::recorded::{self, was_given};
 use crate::invocation::suggest::command;
+use crate::session::context::Context;
 use crate::store::operator::bulk::OperationProgress;
-use crate::store::operator::undo::undone_operation;
+use crate::store::operator::undo::{DoneItem, undone_operation};
 
 /// Checks that the operation has ended and can be undone, and returns the method.
 pub fn check_undoable(
@@ -69,7 +71,7 @@ struct RecordedUndoOptions {
 }
 
 /// Rebuilds the verb from a recorded plan. Fails if this version does not know the action to undo.
-pub fn from_plan(parameters: &Value) -> Result<UndoVerb> {
+pub fn from_plan(parameters: &Value, context: &Context<'_>) -> Result<UndoVerb> {
     let RecordedUndoOptions {
         operation,
         undoes,
@@ -83,13 +85,16 @@ pub fn from_plan(parameters: &Value) -> Result<UndoVerb> {
             Error::schema("this version of whizbang can't tell what the plan should undo")
         })?;
 
-    Ok(UndoVerb::new(UndoSettings {
-        reset_attempts: was_given(parameters, attempt_limit::RESET_ATTEMPTS),
-        max_attempts: max_attempts.unwrap_or(defaults.max_attempts),
-        break_at_most_once: was_given(parameters, BREAK_AT_MOST_ONCE),
-        rerun: RerunGuard::from_recorded(parameters),
-        ..defaults
-    }))
+    UndoVerb::new(
+        UndoSettings {
+            reset_attempts: was_given(parameters, attempt_limit::RESET_ATTEMPTS),
+            max_attempts: max_attempts.unwrap_or(defaults.max_attempts),
+            break_at_most_once: was_given(parameters, BREAK_AT_MOST_ONCE),
+            rerun: RerunGuard::from_recorded(parameters),
+            ..defaults
+        },
+        context,
+    )
 }
 
 impl UndoSettings {
@@ -104,7 +109,7 @@ impl UndoSettings {
             max_attempts: DEFAULT_MAX_ATTEMPTS,
             break_at_most_once: false,
             rerun: RerunGuard::default(),
-            checks_earlier_letters: true,
+            is_release_of_repair: false,
         })
     }
 }
@@ -249,6 +254,15 @@ impl UndoMethod {
         matches!(self, Self::RestoreRow | Self::ReinsertRow)
     }
 
+    /// The id by which an undo knows a recorded item.
+    pub fn id_of(self, done: &DoneItem) -> Option<Uuid> {
+        if self.is_keyed_by_message() {
+            Some(done.message_id)
+        } else {
+            done.dead_letter_id
+        }
+    }
+
     /// Whether the undo changes, removes or inserts a work row.
     fn touches_work_row(self) -> bool {
         !matches!(self, Self::RestoreDeadLetter | Self::RemoveDeadLetter)
@@ -270,6 +284,7 @@ pub struct UndoSettings {
     pub max_attempts: i32,
     pub break_at_most_once: bool,
     pub rerun: RerunGuard,
-    /// Whether to refuse a row that would return ahead of an earlier dead letter of its stream.
-    pub checks_earlier_letters: bool,
+    /// Whether a repair releases what it has just held. Its messages then return as they were,
+    /// despite the hazards that they had before.
+    pub is_release_of_repair: bool,
 }

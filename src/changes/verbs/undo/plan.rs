@@ -6,19 +6,22 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::drift::RowDrift;
-use super::{UndoMethod, UndoSettings};
+use super::{UndoMethod, UndoSettings, stops};
 use crate::base::instant::Instant;
 use crate::changes::verbs;
-use crate::changes::verbs::guards::handover;
+use crate::changes::verbs::guards::handover::{self, RecoveryAttempts};
 use crate::changes::verbs::guards::rerun::{self, MessageHistory};
 use crate::changes::verbs::work_rows::followers::StreamQueues;
 use crate::changes::verbs::work_rows::is_due;
 use crate::changes::verbs::work_rows::renew_pauses::warn_about_remaining_pauses;
 use crate::changes::verbs::work_rows::{self, attempt_limit, retention};
+use crate::changes::{Release, RunnableMessage};
 use crate::domain::change::{ChangeAction, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::postponement::Postponement;
 use crate::domain::replay::earlier::RequeueTime;
+use crate::domain::replay::late_types::LateTypes;
 use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, MessageSource, RerunRoute, stale_arrival};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -30,7 +33,7 @@ use crate::store::operator::undo::{self, DoneItem};
 use crate::store::service::health::instances;
 use crate::store::service::messages::rejections;
 use crate::store::service::messages::rerun::dead_letters_query;
-use crate::store::service::work_rows::pauses;
+use crate::store::service::work_rows::{parks, pauses};
 use crate::store::service::{dead_letters, service_settings};
 
 /// A recorded item, with the current state of its rows.
@@ -48,6 +51,10 @@ pub struct UndoItem {
     pub(super) may_be_recovered: bool,
     /// The `created_at` or `received_at` for a row that is requeued.
     pub placed_at: Option<Instant>,
+    /// The hold, park or promotion that is undone.
+    pub(super) ended_postponement: Option<Postponement>,
+    /// Whether its dead letter is held, because the service's retry would be a hazard.
+    pub(super) returns_on_hold: bool,
 }
 
 /// Reads the recorded items, and compares their rows with the state that the operation left.
@@ -72,6 +79,15 @@ pub async fn find(
     );
     if restores_row {
         queries.push(instances::list_query(tx));
+    }
+    if matches!(settings.action, ChangeAction::Hold | ChangeAction::Promote) {
+        let letters = chosen
+            .iter()
+            .flatten()
+            .filter_map(|done| done.dead_letter_id);
+        queries.push(dead_letters::postponement_layers_query(&Vec::from_iter(
+            letters,
+        )));
     }
     tx.prefetch("look for later changes", queries).await;
 
@@ -140,12 +156,7 @@ fn match_to_ids(
 ) -> Vec<Option<DoneItem>> {
     let mut by_id: BTreeMap<Uuid, Vec<DoneItem>> = BTreeMap::new();
     for done in recorded {
-        let id = if method.is_keyed_by_message() {
-            Some(done.message_id)
-        } else {
-            done.dead_letter_id
-        };
-        if let Some(id) = id {
+        if let Some(id) = method.id_of(&done) {
             by_id.entry(id).or_default().push(done);
         }
     }
@@ -178,6 +189,7 @@ pub async fn plan(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     settings: UndoSettings,
+    late_types: &LateTypes,
 ) -> Result<Vec<PlannedItem<UndoItem>>> {
     let done_query = undo::done_items_query(
         settings.operation,
@@ -186,7 +198,11 @@ pub async fn plan(
     );
     let mut queries = vec![done_query, service_settings::inbox_retention_query(tx)];
     if settings.action == ChangeAction::Park {
-        queries.push(pauses::any_pause_query(tx));
+        queries.extend([
+            pauses::any_pause_query(tx),
+            parks::history_query(tx, ids),
+            rejections::query(tx),
+        ]);
     }
     tx.prefetch("read the operation's items", queries).await;
 
@@ -199,13 +215,15 @@ pub async fn plan(
         }
     }
 
+    stops::find_ended(tx, &mut planned, settings).await?;
+    if settings.method.removes_work_row() {
+        let followed = warn_about_lasting_effects(tx, &mut planned, settings.operation).await?;
+        stops::hold_if_hazardous(tx, &mut planned, &followed, late_types).await?;
+    }
     check_rerun(tx, &mut planned, settings).await?;
     if settings.action == ChangeAction::Park {
         warn_about_remaining_pauses(tx, &mut planned, settings.operation).await?;
         warn_about_id_order(tx, &mut planned).await?;
-    }
-    if settings.method.removes_work_row() {
-        warn_about_lasting_effects(tx, &mut planned, settings.operation).await?;
     }
 
     Ok(planned)
@@ -272,28 +290,39 @@ fn plan_restored_row(
     warn_about_restored_row(tx, item, row, settings, retention);
 }
 
-/// The message that runs again if an item is undone.
+/// The message that runs again, or sooner, if an item is undone.
 pub fn revived_message(
     facts: &UndoItem,
     settings: UndoSettings,
-) -> Option<(MessageSource<'static>, RerunRoute)> {
+) -> Option<RunnableMessage<'static>> {
     let done = &facts.recorded;
     let dead_letter = done.dead_letter_id.filter(|_| facts.letter_exists);
     let dead_letter = dead_letter.map(MessageSource::DeadLetter);
 
     match settings.action {
         ChangeAction::Promote if returns_parked(facts) => None,
-        ChangeAction::Promote => Some((dead_letter?, RerunRoute::InPlace)),
+        ChangeAction::Promote => Some(RunnableMessage::new(dead_letter?, RerunRoute::InPlace)),
         ChangeAction::Hold | ChangeAction::GiveUp | ChangeAction::Edit
-            if facts.may_be_recovered =>
+            if facts.may_be_recovered && !facts.returns_on_hold =>
         {
-            Some((dead_letter?, RerunRoute::Recovery))
+            let release = if facts.is_due {
+                Release::Revived
+            } else {
+                Release::Reopened
+            };
+            Some(RunnableMessage::new(dead_letter?, RerunRoute::Recovery).released_as(release))
         }
         _ if settings.method == UndoMethod::RestoreRow => {
-            let was_parked = done.scheduled_after == Some(Instant::Infinity);
+            let is_sooner = done.row_before.as_ref()?.scheduled_for < done.scheduled_after;
+            let release = match done.scheduled_after {
+                Some(Instant::Infinity) => Release::Revived,
+                _ => Release::Hastened,
+            };
             let row = MessageSource::WorkRow(facts.table, done.row_id);
-            (was_parked && !done.row_before.as_ref()?.is_parked())
-                .then_some((row, RerunRoute::InPlace))
+            let is_postponement =
+                matches!(settings.action, ChangeAction::Park | ChangeAction::Retry);
+            (is_sooner && is_postponement)
+                .then(|| RunnableMessage::new(row, RerunRoute::InPlace).released_as(release))
         }
         // A note changes nothing else, and after the other changes the message could run already.
         _ => None,
@@ -349,7 +378,7 @@ async fn check_rerun(
 
     // Other undos only hand a dead letter back to the service, in the state in which the service
     // had it.
-    let requeue = (route == RerunRoute::InPlace && settings.checks_earlier_letters)
+    let requeue = (route == RerunRoute::InPlace && !settings.is_release_of_repair)
         .then_some(RequeueTime::Now);
     let history =
         rerun::check_order(tx, planned, route, |_| requeue, runnable_dead_letter_id).await?;
@@ -358,7 +387,16 @@ async fn check_rerun(
             object_if_renewed(item, id);
         }
     }
-    object_to_second_run(tx, planned, &runnable_ids, history, settings.action).await
+    object_to_second_run(tx, planned, &runnable_ids, history, settings.action).await?;
+
+    // A row that returns parked doesn't run, and `hold_if_hazardous` has judged a withdrawn one.
+    let lets_nothing_new_run = settings.is_release_of_repair || settings.method.removes_work_row();
+    for item in planned {
+        if lets_nothing_new_run || item.facts.as_ref().is_some_and(returns_parked) {
+            item.objections.retain(|it| !it.is_about_retry());
+        }
+    }
+    Ok(())
 }
 
 /// Objects if a received event gets a new arrival time, which puts it behind its followers.
@@ -381,12 +419,12 @@ fn object_if_renewed(item: &mut PlannedItem<UndoItem>, dead_letter_id: Uuid) {
 }
 
 /// Warns about what withdrawing a message can't reverse: the side effects of the service's
-/// recovery, and that its followers go on.
+/// recovery, and that its followers go on. Returns the items that have followers.
 async fn warn_about_lasting_effects(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<UndoItem>],
     operation: Uuid,
-) -> Result<()> {
+) -> Result<BTreeSet<i32>> {
     let ordinals_in = |table: WorkTable| -> Vec<i32> {
         planned
             .iter()
@@ -425,7 +463,7 @@ async fn warn_about_lasting_effects(
         }
     }
 
-    Ok(())
+    Ok(followed)
 }
 
 /// Warns if a restored row may run twice, be dead-lettered again or be deleted.
@@ -482,8 +520,8 @@ fn warn_about_restored_row(
     }
 }
 
-/// Objects if the undo would make a message run twice, because it can run from another dead letter
-/// or was requeued since. `runnable_ids` has the dead letter of each item that would run.
+/// Objects if the undo would make a message run damaged, or twice because it can run from another
+/// dead letter or was requeued since. `runnable_ids` has the dead letter of each item that would run.
 async fn object_to_second_run(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<UndoItem>],
@@ -498,6 +536,7 @@ async fn object_to_second_run(
             ObjectionCode::OtherIncarnation,
             ObjectionCode::RanSince,
             ObjectionCode::AtMostOnce,
+            ObjectionCode::LossyRecovery,
         ],
     };
 
@@ -507,7 +546,7 @@ async fn object_to_second_run(
     }
 
     let mut checked = verbs::dead_letters::find(tx, &ids).await?;
-    handover::add_objections(tx, &mut checked, history.letters).await?;
+    handover::add_objections(tx, &mut checked, history.letters, RecoveryAttempts::Kept).await?;
 
     let mut objections: BTreeMap<Uuid, Vec<Objection>> = checked
         .into_iter()
@@ -518,11 +557,14 @@ async fn object_to_second_run(
         let item_objections = dead_letter_id
             .and_then(|dead_letter_id| objections.remove(&dead_letter_id))
             .unwrap_or_default();
-        item.objections.extend(
-            item_objections
-                .into_iter()
-                .filter(|objection| relevant_codes.contains(&objection.code)),
-        );
+        // The older dead letters that the change has covered return as they were, too.
+        let has_older = item.facts.as_ref().is_some_and(|it| it.recorded.has_older);
+        let is_relevant = |objection: &Objection| {
+            relevant_codes.contains(&objection.code)
+                && !(has_older && objection.code == ObjectionCode::OtherIncarnation)
+        };
+        item.objections
+            .extend(item_objections.into_iter().filter(is_relevant));
     }
 
     Ok(())

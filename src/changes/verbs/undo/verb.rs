@@ -6,15 +6,18 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::plan::{UndoItem, find, plan, revived_message};
-use super::{UndoMethod, UndoSettings};
+use super::{UndoMethod, UndoSettings, stops};
 use crate::changes::verbs::work_rows::{attempt_limit, is_due};
 use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::audit_record::{RestoredRow, UndoRecord};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::postponement::Postponement;
+use crate::domain::replay::late_types::LateTypes;
 use crate::domain::rerun::BREAK_AT_MOST_ONCE;
 use crate::domain::stream_hold::StreamHold;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
+use crate::session::context::Context;
 use crate::store::operator::undo::DoneItem;
 use crate::store::operator::{self, images};
 use crate::store::service::writes::undo::{self, PromotedItem};
@@ -25,11 +28,18 @@ use crate::store::{AuditedTx, ReadTx};
 
 pub struct UndoVerb {
     settings: UndoSettings,
+    late_types: LateTypes,
+    /// The author of the holds that it makes.
+    actor: String,
 }
 
 impl UndoVerb {
-    pub fn new(settings: UndoSettings) -> Self {
-        Self { settings }
+    pub fn new(settings: UndoSettings, context: &Context<'_>) -> Result<Self> {
+        Ok(Self {
+            settings,
+            late_types: context.settings.late_types.or_default().value.clone(),
+            actor: context.actor()?.name,
+        })
     }
 
     /// Undoes the items of one table, and returns the original ordinals of those for which that
@@ -43,6 +53,20 @@ impl UndoVerb {
         self.save_before_images(tx, table, items).await?;
         let undone = self.restore(tx, table, items).await?;
 
+        let restored = || {
+            let items = items.iter().map(|(_, item)| item);
+            items.filter(|item| undone.contains(&item.recorded.ordinal))
+        };
+        let with_older = restored().filter(|item| item.recorded.has_older);
+        let with_older = Vec::from_iter(with_older.map(|item| item.recorded.ordinal));
+        undo::restore_older(tx, self.settings.operation, &with_older).await?;
+        let mut to_hold = Vec::new();
+        for item in restored().filter(|item| item.returns_on_hold) {
+            to_hold.extend(item.recorded.dead_letter_id);
+            to_hold.extend(&item.recorded.superseded);
+        }
+        stops::hold(tx, &self.actor, &to_hold).await?;
+
         let now = tx.now();
         let postponed = items.iter().filter_map(|(_, item)| {
             let done = &item.recorded;
@@ -52,10 +76,8 @@ impl UndoVerb {
         });
         stream_holds::hold_postponed(tx, table, postponed);
 
-        let claimable_streams: Vec<Option<Uuid>> = items
-            .iter()
-            .filter(|(_, item)| undone.contains(&item.recorded.ordinal))
-            .filter_map(|(_, item)| item.recorded.row_before.as_ref())
+        let claimable_streams: Vec<Option<Uuid>> = restored()
+            .filter_map(|item| item.recorded.row_before.as_ref())
             .filter(|row| is_due(row.scheduled_for, tx.now()))
             .map(|row| row.stream_id)
             .collect();
@@ -325,13 +347,20 @@ impl Verb for UndoVerb {
         tx: &mut ReadTx<'_>,
         batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<UndoItem>>> {
-        plan(tx, batch.ids, self.settings).await
+        plan(tx, batch.ids, self.settings, &self.late_types).await
     }
 
     fn makes_runnable<'i>(&self, item: &'i PlannedItem<UndoItem>) -> Option<RunnableMessage<'i>> {
-        let (source, route) = revived_message(item.facts.as_ref()?, self.settings)?;
         let can_be_undone = item.objections.iter().all(|known| known.flag.is_some());
-        can_be_undone.then(|| RunnableMessage::new(source, route))
+        revived_message(item.facts.as_ref()?, self.settings).filter(|_| can_be_undone)
+    }
+
+    fn ended_postponements(&self, item: &PlannedItem<UndoItem>) -> Vec<Postponement> {
+        Vec::from_iter(
+            item.facts
+                .iter()
+                .filter_map(|it| it.ended_postponement.clone()),
+        )
     }
 
     /// The undo of a replay races the workers, so it must keep up with the replay.

@@ -26,12 +26,10 @@ use uuid::Uuid;
 use self::rule::PlannedRow;
 use crate::base::instant::Instant;
 use crate::changes::verbs::guards::rerun::RerunGuard;
-use crate::domain::backoff::MAX_RETRY_WAIT;
 use crate::domain::change::PlannedItem;
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::overtaking;
-use crate::domain::postponement::{Operator, Postponement};
 use crate::domain::replay::warnings::streamless_warning;
 use crate::domain::rerun::at_most_once_objection;
 use crate::domain::tables::WorkTable;
@@ -43,7 +41,7 @@ use crate::store::ReadTx;
 use crate::store::service::messages::rejections;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::streams::fetch_rows_with_context;
-use crate::store::service::work_rows::parks::{RecordedSchedule, ScheduleHistory};
+use crate::store::service::work_rows::parks::ScheduleHistory;
 
 /// The hint for a time in the past.
 pub const RETRY_NOW_HINT: &str = "to run a message now, use `retry` without a time";
@@ -111,49 +109,29 @@ impl WorkRowGuardArgs {
     }
 }
 
-/// Names the person whose postponement a change replaces, or the date that it brings forward.
-///
-/// `unparker` is the operator of an `unpark`, whose own park is no reason to hesitate.
-async fn warn_about_postponed(
+/// Records the postponements that a change ends, because their rows run sooner or leave their queues.
+async fn find_ended_postponements(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<PlannedRow>],
-    unparker: Option<&Operator>,
+    removes_rows: bool,
 ) -> Result<()> {
     let now = tx.now();
-    // Extending a wait that is as short as a back-off overrides nobody, and saves a query.
-    let may_override = |facts: &&PlannedRow| {
-        let schedule = facts.row.scheduled_for;
-        !is_due(schedule, now)
-            && (facts.new_schedule < schedule
-                || schedule > Some(now.saturating_add(MAX_RETRY_WAIT)))
-    };
-    let facts = planned.iter().filter_map(|item| item.facts.as_ref());
-    let waiting = Vec::from_iter(facts.filter(may_override).map(|facts| facts.row.message_id));
-    let history = ScheduleHistory::fetch(tx, &waiting).await?;
+    let ends =
+        |facts: &PlannedRow, until: Option<Instant>| removes_rows || facts.new_schedule < until;
+    let facts = planned.iter_mut().filter_map(|item| item.facts.as_mut());
+    let waiting = Vec::from_iter(facts.filter(|facts| {
+        !is_due(facts.row.scheduled_for, now) && ends(facts, facts.row.scheduled_for)
+    }));
+    let ids = Vec::from_iter(waiting.iter().map(|facts| facts.row.message_id));
+    let history = ScheduleHistory::fetch(tx, &ids).await?;
 
-    for item in planned {
-        let Some(facts) = &item.facts else { continue };
-        let recorded = history.in_effect(&facts.row);
-        let recorded = recorded.map(RecordedSchedule::to_postponement);
-        let is_brought_forward = |it: &Postponement| facts.new_schedule < Some(it.until);
-
-        let current = Postponement::of_row(&facts.row, recorded, now)
-            .filter(|it| it.actor.is_some() || (!it.kind.is_park() && is_brought_forward(it)));
-        let mut overridden = history.underlying(&facts.row, now);
-        overridden.retain(|it| is_brought_forward(it) && Some(it) != current.as_ref());
-
-        for postponement in current.iter().chain(&overridden) {
-            let role = &tx.capabilities().session_role;
-            if unparker.is_some_and(|operator| operator.has_made(postponement, role)) {
-                let note = postponement.to_warning(None);
-                item.effects
-                    .extend(note.map(|note| Effect::new(note.about_one, note.about_many)));
-            } else {
-                item.warnings.extend(postponement.to_warning(Some(now)));
-            }
-        }
+    for facts in waiting {
+        let postponements = history.postponements(&facts.row, now).into_iter();
+        let ended = postponements
+            .map(|(it, _)| it)
+            .filter(|it| ends(facts, Some(it.until)));
+        facts.ended_postponements = ended.collect();
     }
-
     Ok(())
 }
 
@@ -195,11 +173,6 @@ pub fn object_if_coalescing(row: &WorkRow) -> Option<Objection> {
         command!("promote {}", row.message_id)
     );
     Some(Objection::new(ObjectionCode::Coalescing, message))
-}
-
-/// Warns that letting a row run can lose it, if the broker has been rejecting publishes.
-pub fn rejection_warning(row: &WorkRow) -> Option<Warning> {
-    Some(Warning::general(row.broker_fault()?.publish_warning()))
 }
 
 /// Warns about the rejected rows whose streams still have dead letters, which should go first.

@@ -14,13 +14,12 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
-use crate::domain::postponement::ChangeEffect;
+use crate::domain::postponement::{ChangeEffect, Operator, PostponementKind};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::flags::time::FutureTime;
-use crate::invocation::suggest::command;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::work_rows::parks::ScheduleHistory;
 use crate::store::{AuditedTx, ReadTx};
@@ -57,6 +56,7 @@ overrides! {
 pub type ParkVerb = WorkRowVerb<ParkRule>;
 
 pub struct ParkRule {
+    operator: Operator,
     until: FutureTime,
     retention: RetentionFlag,
     reset: ResetFlag,
@@ -65,12 +65,14 @@ pub struct ParkRule {
 
 impl ParkVerb {
     pub fn new(
+        operator: Operator,
         until: FutureTime,
         retention: RetentionFlag,
         reset: ResetFlag,
         guards: work_rows::WorkRowGuardArgs,
     ) -> Self {
         let rule = ParkRule {
+            operator,
             until,
             retention,
             reset,
@@ -123,14 +125,20 @@ impl WorkRowRule for ParkRule {
         let retention = retention::fetch_inbox_retention(tx, planned).await?;
 
         let is_already_parked = |row: &WorkRow| row.is_parked() && until == Instant::Infinity;
-        let parked = work_rows::rows(planned).filter(|row| is_already_parked(row));
-        let parked = Vec::from_iter(parked.map(|row| row.message_id));
-        let history = ScheduleHistory::fetch(tx, &parked).await?;
+        let waiting = work_rows::rows(planned).filter(|row| row.scheduled_for >= Some(until));
+        let waiting = Vec::from_iter(waiting.map(|row| row.message_id));
+        let history = ScheduleHistory::fetch(tx, &waiting).await?;
 
         for item in &mut *planned {
             let Some(facts) = &mut item.facts else {
                 continue;
             };
+            let postponements = history.postponements(&facts.row, tx.now());
+            // A park must not send a message before the time that the application has chosen.
+            let until = postponements
+                .iter()
+                .filter(|(it, _)| it.kind == PostponementKind::Scheduled)
+                .fold(until, |until, (it, _)| until.max(it.until));
             facts.new_schedule = Some(until);
             let PlannedRow { row, batch, .. } = &*facts;
 
@@ -147,9 +155,20 @@ impl WorkRowRule for ParkRule {
             item.effects.extend(forecast);
             item.warnings.extend(warnings);
 
+            // A second park changes nothing about the row, so it has none of the first one's risks.
             if is_already_parked(row) {
-                item.objections
-                    .push(already_parked_objection(facts, &history));
+                let role = &tx.capabilities().session_role;
+                if postponements.iter().any(|(it, _)| {
+                    it.kind == PostponementKind::Parked
+                        && it.until == until
+                        && self.operator.has_made(it, role)
+                }) {
+                    item.objections.push(Objection::new(
+                        ObjectionCode::Parked,
+                        "You have already parked it.",
+                    ));
+                }
+                continue;
             }
 
             // Parking until a time can make a row run sooner: it may be scheduled for later, or be
@@ -187,8 +206,7 @@ impl WorkRowRule for ParkRule {
 
             retention::check(item, retention);
         }
-
-        work_rows::warn_about_postponed(tx, planned, None).await
+        Ok(())
     }
 
     fn preview_after(&self, facts: &PlannedRow) -> Value {
@@ -233,22 +251,4 @@ fn describe_wait(row: &WorkRow, until: Instant, is_stolen: bool) -> Effect {
     } else {
         work_rows::wait_until(until)
     }
-}
-
-/// Names whoever has parked the row, because a second park would not outlast theirs.
-fn already_parked_objection(facts: &PlannedRow, history: &ScheduleHistory) -> Objection {
-    let PlannedRow { row, batch, .. } = facts;
-    let mut message = match history.in_effect(row) {
-        Some(park) => format!(
-            "{} has already parked it, and can end that park.",
-            park.actor
-        ),
-        None => "It is already parked.".to_owned(),
-    };
-    if batch.has_dead_letters {
-        let table = work_rows::table_flag(batch.table);
-        let give_up = command!("promote {}{table} --give-up", row.message_id);
-        message += &format!(" If it must never run, use {give_up}.");
-    }
-    Objection::new(ObjectionCode::Parked, message)
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::changes::verbs::dead_letters::NoteAuthor;
+use crate::changes::verbs::dead_letters::{NoteAuthor, older};
 use crate::changes::verbs::guards::handover;
 use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
@@ -23,6 +23,7 @@ use crate::domain::failure_reason::FailureReason;
 use crate::domain::objection::{Objection, ObjectionCode, Warning, WarningKind};
 use crate::domain::postponement::{ChangeEffect, Postponement, PostponementKind};
 use crate::domain::recovery_policy::next_step;
+use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, damaging_retry_objection};
 use crate::domain::saga::closed::MessageStop;
 use crate::domain::status::Disposition;
 use crate::domain::tables::WorkTable;
@@ -31,7 +32,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::operator::images;
-use crate::store::service::dead_letters::{self, LetterMatches};
+use crate::store::service::dead_letters;
 use crate::store::service::writes::dispositions::{self, LetterState, OperatorDecision};
 use crate::store::service::writes::linked;
 use crate::store::service::writes::progress::{self, CollectiveProgress};
@@ -129,6 +130,23 @@ impl PromoteRule {
         }
     }
 
+    fn is_retried_by_service(&self, row: &WorkRow) -> bool {
+        self.options.fate == PromotedFate::Service
+            && next_step(self.failure_reason(row), 0).is_retry()
+    }
+
+    /// The decision about the new dead letters, unless they are left to the service.
+    fn decision(&self) -> Option<(OperatorDecision, Disposition)> {
+        match self.options.fate {
+            PromotedFate::Hold => Some((OperatorDecision::Hold, Disposition::HOLD_INDEFINITELY)),
+            PromotedFate::GiveUp => Some((
+                OperatorDecision::GiveUp,
+                Disposition::MARK_PERMANENTLY_FAILED,
+            )),
+            PromotedFate::Service => None,
+        }
+    }
+
     fn generation(&self) -> &str {
         self.generation.get().map_or("", String::as_str)
     }
@@ -137,10 +155,10 @@ impl PromoteRule {
     fn describe_fate(&self, row: &WorkRow, state: Option<&Value>) -> Vec<Effect> {
         match self.options.fate {
             PromotedFate::Hold => vec![Effect::new(
-                "It waits until you or a job replays it. If it must never run, use `--give-up` or \
-                 `dlq give-up`.",
-                "They wait until you or a job replays them. If they must never run, use \
-                 `--give-up` or `dlq give-up`.",
+                "It waits for a replay by its id or with `--status promoted`. If it must never run, \
+                 use `--give-up` or `dlq give-up`.",
+                "They wait for a replay by their ids or with `--status promoted`. If they must never \
+                 run, use `--give-up` or `dlq give-up`.",
             )],
             PromotedFate::GiveUp => vec![Effect::risk(
                 "The promoted message is given up, so its dead letter will never be retried.",
@@ -192,13 +210,26 @@ impl PromoteRule {
         if left_to_service {
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
-            if row.stream_id.is_some() && next_step(self.failure_reason(row), 0).is_retry() {
-                item.warnings.push(Warning::new(
-                    "The service may requeue it out of order with the other messages of its \
-                     stream.",
-                    "The service may requeue them out of order with the other messages of their \
-                     streams.",
-                ));
+        }
+
+        if self.is_retried_by_service(row) {
+            let way_out = "promote it without --let-service-recover, and then use `replay`";
+            let loses_scope = false;
+            item.objections.extend(damaging_retry_objection(
+                recovery,
+                row.table,
+                loses_scope,
+                way_out,
+            ));
+            if row.can_have_followers() && batch.queues.may_have_followers(row) {
+                let message =
+                    "The service would requeue it behind the newer messages of its stream.";
+                let many =
+                    "The service would requeue them behind the newer messages of their streams.";
+                item.objections.push(
+                    Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
+                        .with_plural(many),
+                );
             }
         }
 
@@ -271,43 +302,6 @@ impl PromoteRule {
         }
         Ok(())
     }
-}
-
-/// Warns about the earlier dead letters from which the service may requeue the message.
-fn earlier_dead_letter_warnings(row: &WorkRow, earlier: &LetterMatches) -> Vec<Warning> {
-    let about_many =
-        "The service may requeue them from their earlier dead letters, unless you also hold those.";
-
-    let mut warnings = Vec::new();
-    for letter in &earlier.unreadable {
-        warnings.push(Warning::new(
-            format!(
-                "The service may requeue it from its earlier dead letter {}.",
-                letter.describe()
-            ),
-            about_many,
-        ));
-    }
-
-    for letter in earlier.resolved.iter().map(|found| &found.letter) {
-        let source = letter.source_table.known();
-        let may_be_requeued = letter.source_id == row.message_id
-            && source.is_some_and(|source| source.replay_table() == row.table)
-            && letter.may_be_requeued();
-        if may_be_requeued {
-            let id = letter.dead_letter_id;
-            let certainty = letter.next_recovery.will_or_may();
-            warnings.push(Warning::new(
-                format!(
-                    "The service {certainty} requeue it from its earlier dead letter {id}, unless \
-                     you also hold that one with {}.",
-                    command!("dlq hold {id}")
-                ),
-                about_many,
-            ));
-        }
-    }
-    warnings
 }
 
 /// Warns if the row is delayed in a way that an older service's recovery would not restore.
@@ -444,14 +438,6 @@ impl WorkRowRule for PromoteRule {
         tx: &mut ReadTx<'_>,
         planned: &mut [PlannedItem<PlannedRow>],
     ) -> Result<()> {
-        work_rows::warn_about_postponed(tx, planned, None).await?;
-
-        let ids: Vec<Uuid> = work_rows::rows(planned).map(|row| row.message_id).collect();
-        let mut earlier = BTreeMap::new();
-        if !ids.is_empty() {
-            earlier = dead_letters::resolve_ids(tx, &ids).await?;
-        }
-
         let events: Vec<Uuid> = work_rows::rows(planned)
             .filter_map(|row| row.event_id)
             .collect();
@@ -463,11 +449,6 @@ impl WorkRowRule for PromoteRule {
                 continue;
             };
             let unreplayable = unreplayable_reason(row, &missing_events);
-            if let Some(earlier) = earlier.remove(&row.message_id) {
-                item.warnings
-                    .extend(earlier_dead_letter_warnings(row, &earlier));
-            }
-
             self.check_row(item, recovery);
             if let Some(reason) = unreplayable {
                 item.warnings.push(Warning::new(
@@ -483,6 +464,10 @@ impl WorkRowRule for PromoteRule {
 
     fn ends_park(&self, _: &PlannedRow) -> bool {
         self.options.fate == PromotedFate::Service
+    }
+
+    fn hastens(&self, facts: &PlannedRow) -> bool {
+        self.is_retried_by_service(&facts.row)
     }
 
     async fn secure_order(
@@ -552,10 +537,22 @@ impl WorkRowRule for PromoteRule {
         // A dry run is rolled back, so its dead letter ids would refer to nothing.
         let show_id = !tx.is_dry_run();
         let removed = moved.dead_letter_ids.keys().copied().collect();
-        Ok(items
+        let outcomes = items
             .iter()
-            .map(|(_, item)| self.build_outcome(item, &moved, &removed, &states, show_id))
-            .collect())
+            .map(|(_, item)| self.build_outcome(item, &moved, &removed, &states, show_id));
+        let mut outcomes = Vec::from_iter(outcomes);
+
+        if let Some((decision, disposition)) = self.decision() {
+            let promoted = outcomes.iter_mut().filter_map(|outcome| {
+                let id = moved
+                    .dead_letter_ids
+                    .get(&outcome.target.as_ref()?.message_id)?;
+                Some((*id, outcome))
+            });
+            let note = self.author.to_note(tx);
+            older::decide_too(tx, promoted.collect(), decision, disposition, &note).await?;
+        }
+        Ok(outcomes)
     }
 }
 
@@ -576,15 +573,7 @@ impl PromoteRule {
             .collect();
 
         let note = &self.author.to_note(tx);
-        let decision = match self.options.fate {
-            PromotedFate::Hold => Some((OperatorDecision::Hold, Disposition::HOLD_INDEFINITELY)),
-            PromotedFate::GiveUp => Some((
-                OperatorDecision::GiveUp,
-                Disposition::MARK_PERMANENTLY_FAILED,
-            )),
-            PromotedFate::Service => None,
-        };
-        let settled = match decision {
+        let settled = match self.decision() {
             Some((decision, disposition)) => {
                 dispositions::decide(tx, decision, &letters, disposition, note).await?
             }

@@ -117,7 +117,6 @@ impl WorkRowRule for RetryRule {
                 item.warnings.extend(warnings);
             }
 
-            item.warnings.extend(work_rows::rejection_warning(row));
             item.warnings
                 .extend(batch.queues.overtaking_warning(row, tx));
             item.warnings
@@ -126,8 +125,11 @@ impl WorkRowRule for RetryRule {
             self.attempt_limit.check(item, tx.capabilities());
         }
 
-        work_rows::warn_about_passed(tx, planned).await?;
-        work_rows::warn_about_postponed(tx, planned, None).await
+        work_rows::warn_about_passed(tx, planned).await
+    }
+
+    fn hastens(&self, facts: &PlannedRow) -> bool {
+        facts.will_be_due() || facts.new_schedule < facts.row.scheduled_for
     }
 
     fn add_batch_notes(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {

@@ -3,15 +3,20 @@
 use std::rc::Rc;
 
 use serde_json::{Value, json};
+use uuid::Uuid;
 
 use super::followers::StreamQueues;
-use super::{WorkRowGuardArgs, is_due, lookup, outage, rows_in_table, suggest_command};
+use super::{
+    WorkRowGuardArgs, find_ended_postponements, is_due, lookup, outage, rows_in_table,
+    suggest_command,
+};
 use crate::base::instant::Instant;
-use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done};
+use crate::changes::{ItemBatch, Locks, OnLocked, Release, RunnableMessage, Verb, done};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::diagnosis::UNSUPPORTED_SERVICE;
 use crate::domain::effect::Effect;
 use crate::domain::objection::Warning;
+use crate::domain::postponement::Postponement;
 use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::saga::closed::MessageStop;
 use crate::domain::tables::WorkTable;
@@ -73,6 +78,11 @@ pub trait WorkRowRule {
         facts.new_schedule != Some(Instant::Infinity)
     }
 
+    /// Whether the change makes a row run sooner, or by another route, than it would have.
+    fn hastens(&self, _facts: &PlannedRow) -> bool {
+        false
+    }
+
     async fn secure_order(
         &self,
         _tx: &mut AuditedTx<'_>,
@@ -110,6 +120,9 @@ pub struct PlannedRow {
     /// Whether the row is set aside. It is brought back just before the change, so a rule plans it
     /// like any other follower, and the audit log saves it as one.
     pub was_set_aside: bool,
+    pub ended_postponements: Vec<Postponement>,
+    /// The parks that end although the row keeps waiting, by their operations.
+    pub ended_parks: Vec<Uuid>,
 }
 
 impl PlannedRow {
@@ -174,13 +187,23 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
         self.rule.adjust_selection(selected)
     }
 
-    /// A row that is not parked indefinitely runs as soon as its stream allows, so refusing to
-    /// change it would prevent nothing. Nor is a stream kept blocked to hold back its followers.
+    /// A stream is never kept blocked to hold back its followers, so they get no checks.
     fn makes_runnable<'i>(&self, item: &'i PlannedItem<PlannedRow>) -> Option<RunnableMessage<'i>> {
         let facts = item.facts.as_ref()?;
+        let release = if facts.row.is_parked() && self.rule.ends_park(facts) {
+            Release::Revived
+        } else {
+            self.rule.hastens(facts).then_some(Release::Hastened)?
+        };
         let source = MessageSource::WorkRow(facts.row.table, facts.row.message_id);
-        (facts.row.is_parked() && self.rule.ends_park(facts))
-            .then(|| RunnableMessage::new(source, RerunRoute::InPlace))
+        Some(RunnableMessage::new(source, RerunRoute::InPlace).released_as(release))
+    }
+
+    fn ended_postponements(&self, item: &PlannedItem<PlannedRow>) -> Vec<Postponement> {
+        let facts = item.facts.as_ref();
+        facts
+            .map(|it| it.ended_postponements.clone())
+            .unwrap_or_default()
     }
 
     fn stops_messages(&self) -> Option<MessageStop> {
@@ -221,6 +244,8 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             new_schedule: row.own_schedule(),
             is_renewed: false,
             was_set_aside: row.has_aside_mark(),
+            ended_postponements: Vec::new(),
+            ended_parks: Vec::new(),
             row: row.brought_back(),
         };
 
@@ -229,6 +254,7 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             .map(|item| item.map_facts(unchanged))
             .collect();
         self.rule.plan(tx, &mut planned).await?;
+        find_ended_postponements(tx, &mut planned, R::ACTION == ChangeAction::Promote).await?;
 
         if R::ACTION.runs_messages() && !has_live_instance {
             for item in &mut planned {

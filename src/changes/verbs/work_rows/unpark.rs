@@ -1,6 +1,6 @@
 //! The rules of `unpark`, which returns parked work rows to their earlier schedule.
-
-use std::collections::BTreeMap;
+//!
+//! If it ends the operator's own park, the parks of others still apply.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -16,7 +16,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode};
-use crate::domain::postponement::{ChangeEffect, Operator};
+use crate::domain::stop::Releaser;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::invocation::suggest::{SuggestedCommand, command};
@@ -27,7 +27,7 @@ use crate::store::{AuditedTx, ReadTx};
 pub type UnparkVerb = WorkRowVerb<UnparkRule>;
 
 pub struct UnparkRule {
-    operator: Operator,
+    releaser: Releaser,
     attempt_limit: AttemptLimitArgs,
     retention: RetentionFlag,
 }
@@ -35,69 +35,79 @@ pub struct UnparkRule {
 /// The schedule that a parked row returns to.
 struct RestoredSchedule {
     scheduled_for: Option<Instant>,
+    /// The parks that end although the row keeps waiting for someone else's.
+    ended_parks: Vec<Uuid>,
     effect: Effect,
 }
 
-/// Finds the schedules that parked rows return to. Rows that are not parked are left out.
-async fn fetch_restored_schedules(
-    tx: &mut ReadTx<'_>,
-    rows: impl Iterator<Item = &WorkRow>,
-    operator: &Operator,
-) -> Result<BTreeMap<Uuid, RestoredSchedule>> {
-    let rows: Vec<&WorkRow> = rows.filter(|row| row.scheduled_for.is_some()).collect();
-    let ids: Vec<Uuid> = rows.iter().map(|row| row.message_id).collect();
-    let history = ScheduleHistory::fetch(tx, &ids).await?;
-
-    let mut schedules = BTreeMap::new();
-    for row in rows {
-        if let Some(schedule) = restored_schedule(row, &history, operator, tx.now()) {
-            schedules.insert(row.message_id, schedule);
+impl UnparkRule {
+    /// Returns the schedule that a row returns to, or `None` if it is not parked.
+    fn restore(
+        &self,
+        row: &WorkRow,
+        history: &ScheduleHistory,
+        tx: &ReadTx<'_>,
+    ) -> Option<RestoredSchedule> {
+        if !row.is_parked() && !history.in_effect(row)?.is_park() {
+            return None;
         }
-    }
-    Ok(schedules)
-}
 
-/// Returns the schedule that a row returns to, or `None` if it is not parked.
-fn restored_schedule(
-    row: &WorkRow,
-    history: &ScheduleHistory,
-    operator: &Operator,
-    now: Instant,
-) -> Option<RestoredSchedule> {
-    let park = history.in_effect(row).filter(|change| change.is_park());
-    let scheduled_for = park.and_then(|park| history.schedule_before(row, park, operator));
+        let now = tx.now();
+        let (postponements, operations): (Vec<_>, Vec<_>) =
+            history.postponements(row, now).into_iter().unzip();
+        let is_ended = self
+            .releaser
+            .choose_ended(&postponements, &tx.capabilities().session_role);
+        let layers = postponements.iter().zip(operations).zip(is_ended);
+        let (ended, remaining): (Vec<_>, Vec<_>) = layers.partition(|(_, is_ended)| *is_ended);
 
-    match park {
-        Some(_) if scheduled_for != Some(Instant::Infinity) => Some(RestoredSchedule {
-            scheduled_for,
-            effect: match scheduled_for {
-                Some(time) if time > now => Effect::risk(
-                    format!(
-                        "It isn't due until {}, as before the park.",
-                        time.date_and_time()
-                    ),
-                    "They aren't due yet, because they keep their schedules from before the park.",
+        let remains = |operation| remaining.iter().any(|((_, it), _)| *it == Some(operation));
+        let mut scheduled_for = history.schedule_without(row, |park| !remains(park.operation_id));
+        let mut parks = remaining.iter().map(|((it, _), _)| it);
+        let other_park = parks.find(|it| it.kind.is_park() && Some(it.until) == scheduled_for);
+        if other_park.is_none() && scheduled_for == Some(Instant::Infinity) {
+            scheduled_for = Some(now);
+        }
+
+        let effect = match (other_park, scheduled_for) {
+            (Some(park), _) => {
+                let decision = park.describe_decision();
+                Effect::risk(
+                    format!("It stays {decision}."),
+                    format!("They stay {decision}."),
+                )
+            }
+            (None, Some(time)) if time > now => Effect::risk(
+                format!(
+                    "It isn't due until {}, as before the park.",
+                    time.date_and_time()
                 ),
-                _ => Effect::due_now(),
-            },
-        }),
-        _ if park.is_some() || row.is_parked() => Some(RestoredSchedule {
-            scheduled_for: Some(now),
-            effect: Effect::due_now(),
-        }),
-        _ => None,
+                "They aren't due yet, because they keep their schedules from before the park.",
+            ),
+            _ => Effect::due_now(),
+        };
+        let outlasted = ended
+            .iter()
+            .filter(|((it, _), _)| Some(it.until) <= scheduled_for);
+        Some(RestoredSchedule {
+            scheduled_for,
+            ended_parks: outlasted
+                .filter_map(|((_, operation), _)| *operation)
+                .collect(),
+            effect,
+        })
     }
 }
 
 impl UnparkVerb {
     pub fn new(
-        operator: Operator,
+        releaser: Releaser,
         attempt_limit: AttemptLimitArgs,
         retention: RetentionFlag,
         guards: work_rows::WorkRowGuardArgs,
     ) -> Self {
         let rule = UnparkRule {
-            operator,
+            releaser,
             attempt_limit,
             retention,
         };
@@ -121,9 +131,7 @@ impl WorkRowRule for UnparkRule {
     }
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
-        selected
-            .without_no_ops([NoOp::NotParked])
-            .sparing_postponed(ChangeEffect::Release)
+        selected.without_no_ops([NoOp::NotParked])
     }
 
     async fn plan(
@@ -131,20 +139,21 @@ impl WorkRowRule for UnparkRule {
         tx: &mut ReadTx<'_>,
         planned: &mut [PlannedItem<PlannedRow>],
     ) -> Result<()> {
-        let schedules =
-            fetch_restored_schedules(tx, work_rows::rows(planned), &self.operator).await?;
+        let waiting = work_rows::rows(planned).filter(|row| row.scheduled_for.is_some());
+        let history =
+            ScheduleHistory::fetch(tx, &Vec::from_iter(waiting.map(|row| row.message_id))).await?;
         let retention = retention::fetch_inbox_retention(tx, planned).await?;
 
         for item in &mut *planned {
             let Some(facts) = &mut item.facts else {
                 continue;
             };
-            let PlannedRow { row, batch, .. } = &*facts;
+            let (row, batch) = (&facts.row, &facts.batch);
 
             item.objections
                 .extend(work_rows::object_if_state_missing(row, batch.table));
-            let restored = schedules.get(&row.message_id);
-            match restored {
+            let restored = self.restore(row, &history, tx);
+            match &restored {
                 Some(restored) => item.effects.push(restored.effect.clone()),
                 None if facts.was_set_aside => item.objections.push(Objection::new(
                     ObjectionCode::NotParked,
@@ -166,23 +175,30 @@ impl WorkRowRule for UnparkRule {
                 )),
             }
 
+            facts.new_schedule = restored.as_ref().and_then(|it| it.scheduled_for);
+            facts.ended_parks = restored.map(|it| it.ended_parks).unwrap_or_default();
+            if facts.new_schedule == Some(Instant::Infinity) {
+                continue;
+            }
+
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
             item.objections.extend(work_rows::object_if_coalescing(row));
-            item.warnings.extend(work_rows::rejection_warning(row));
             item.warnings
                 .extend(batch.queues.overtaking_warning(row, tx));
             item.warnings
                 .extend(work_rows::claim_warning(row, tx.capabilities()));
 
-            facts.new_schedule = restored.and_then(|restored| restored.scheduled_for);
             retention::renew_or_check(item, retention);
             self.attempt_limit.check(item, tx.capabilities());
         }
 
         work_rows::warn_about_unsent_letters(tx, planned).await?;
-        work_rows::warn_about_passed(tx, planned).await?;
-        work_rows::warn_about_postponed(tx, planned, Some(&self.operator)).await
+        work_rows::warn_about_passed(tx, planned).await
+    }
+
+    fn hastens(&self, facts: &PlannedRow) -> bool {
+        facts.new_schedule < facts.row.scheduled_for
     }
 
     fn add_batch_notes(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
@@ -205,6 +221,7 @@ impl WorkRowRule for UnparkRule {
         for ((_, item), outcome) in items.iter().zip(&mut outcomes) {
             if let Some(facts) = &item.facts
                 && facts.row.is_rejected_by_broker()
+                && facts.ended_parks.is_empty()
                 && outcome.result == ItemResult::Done
             {
                 rejected.push(outcome);

@@ -14,11 +14,13 @@ use crate::base::json_diff::{DiffSide, JsonDifference, NumberComparison, differe
 use crate::base::text::{escape_terminal, truncate_width};
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::engine::guards;
+use crate::changes::selection::PostponedArgs;
 use crate::changes::verbs::replay::{
     EditVerb, ReplayOptions, ReplayVerb, object_to_uneditable, warn_about_left_behind,
 };
 use crate::changes::{self, ConfiguredGuards, ItemBatch, SelectedItems, Verb};
 use crate::domain::conclusion::{Conclusion, PreviewCounts};
+use crate::domain::objection::ObjectionCode;
 use crate::domain::redact::Redactor;
 use crate::error::{Error, Result};
 use crate::flags::reason::{ActionReason, ChangeArgs};
@@ -47,6 +49,8 @@ pub struct DlqEditArgs {
     body: Option<String>,
     #[command(flatten)]
     options: ReplayOptions,
+    #[command(flatten)]
+    postponed: PostponedArgs,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -111,7 +115,10 @@ impl DlqEditArgs {
             ..self.options
         };
         let replay = ReplayVerb::new(options, &context.settings)?;
-        let guards = ConfiguredGuards::new(&context.settings);
+        let mut guards = ConfiguredGuards::new(&context.settings, context.operator()?);
+        // A prompt can still include someone else's stop.
+        guards.stops.includes_others = self.postponed.include_postponed
+            || (context.console.is_interactive() && !self.change.yes);
         let original = context
             .store
             .read(async |tx| read_editable_body(tx, &replay, &guards, self.id).await)
@@ -143,7 +150,8 @@ impl DlqEditArgs {
             changed_paths: revision.changed_paths,
             actor,
         };
-        let items = SelectedItems::from_ids(vec![self.id]);
+        let mut items = SelectedItems::from_ids(vec![self.id]);
+        self.postponed.apply_to(context, &mut items)?;
         let conclusion =
             changes::run(context, &verb, &items, &self.change, &BulkArgs::default()).await?;
         if verb.replay.may_leave_letters_behind() {
@@ -286,10 +294,11 @@ async fn read_editable_body(
 ) -> Result<Option<OriginalBody>> {
     let mut planned = guards::plan(tx, replay, ItemBatch::from_ids(&[id]), Some(guards)).await?;
     object_to_uneditable(&mut planned, tx.capabilities().recovery_rules());
+    // No instance has tried the copy, so its receptors will run.
     let is_ready = planned.iter().any(|item| {
         item.decisive_objections(&replay.overrides())
             .iter()
-            .all(|objection| objection.can_be_confirmed())
+            .all(|it| it.can_be_confirmed() || it.code == ObjectionCode::ReceptorsSkipped)
     });
     if !is_ready {
         return Ok(None);

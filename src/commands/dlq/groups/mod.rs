@@ -130,7 +130,6 @@ impl DlqGroupsArgs {
                     && is_narrowed
                     && !context.store.scope().covers_several())
                 .then_some(list.total_to_decide),
-                omits_promoted: is_narrowed && totals.is_none_or(|totals| totals.promoted > 0),
             };
             let advisor = GroupAdvisor::new(&list.rows, &self.filter, table);
             steps = advisor.suggest(context).await;

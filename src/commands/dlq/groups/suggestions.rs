@@ -84,9 +84,6 @@ pub(super) struct TableExtent {
     pub has_all_groups: bool,
     /// Whether a replay matches exactly the dead letters that its groups count.
     pub is_count_exact: bool,
-    /// Whether there may be promoted dead letters that it doesn't count. A replay by filter would
-    /// include them.
-    pub omits_promoted: bool,
     pub has_holds_until_deploy: bool,
     /// How many dead letters its headline counts as needing a decision, if that is exact.
     pub decision_count: Option<i64>,
@@ -310,13 +307,6 @@ impl<'a> GroupAdvisor<'a> {
         let member_count: i64 = groups.iter().map(|group| group.count).sum();
 
         let limits = self.limits(context, reason, count);
-        let replayed = if self.table.omits_promoted {
-            selection
-                .clone()
-                .with(FilterFlag::Status, [StatusFilter::Undecided])
-        } else {
-            selection.clone()
-        };
         // A prompt asks about the messages whose order is unknown.
         let asked = context
             .console
@@ -343,20 +333,20 @@ impl<'a> GroupAdvisor<'a> {
             ReplayStep::AcceptRisks => {
                 let overrides = all_flags(&at_risk).as_suffix();
                 let purpose = format!("{}, unless their order matters", reason.purpose(false));
-                ReplayAdvice::exhausted(command!("replay{replayed}{overrides}{limits}"), purpose)
+                ReplayAdvice::exhausted(command!("replay{selection}{overrides}{limits}"), purpose)
             }
             ReplayStep::ExplainSkips => {
-                let preview = command!("replay{replayed} --dry-run");
+                let preview = command!("replay{selection} --dry-run");
                 ReplayAdvice::exhausted(preview, "see why a replay would skip them")
             }
             ReplayStep::AskAboutOrder => {
-                let replay = command!("replay{replayed}{limits}");
+                let replay = command!("replay{selection}{limits}");
                 ReplayAdvice::exhausted(replay, "see which types may arrive late, and decide")
             }
             ReplayStep::Replay => {
                 let purpose = reason.purpose(count == 1 && self.table.is_count_exact);
                 ReplayAdvice {
-                    step: Some((command!("replay{replayed}{limits}"), purpose.to_owned())),
+                    step: Some((command!("replay{selection}{limits}"), purpose.to_owned())),
                     is_exhausted: false,
                 }
             }

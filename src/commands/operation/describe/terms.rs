@@ -106,10 +106,9 @@ impl OperationTerms {
                 );
             }
             ("found_unasked", _) => self.add("Except", "dead letters on hold"),
-            ("includes_outage", _) => self.add(
-                "Includes",
-                "transient failures that the service has retried",
-            ),
+            ("includes_outage", _) => {
+                self.add("Allows", "transient failures that the service has retried");
+            }
             ("finished", _) => self.add("Only", "dead letters that were requeued or given up"),
             ("preview", Value::String(text)) if text.is_empty() => {}
             ("preview", text) => self.add("Preview", format_value(text)),

@@ -107,6 +107,7 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
             ..RowWait::default()
         },
         parked_by: None,
+        earlier_parks: Vec::new(),
         lost_park: None,
     }
 }

@@ -1,6 +1,5 @@
 //! Describes how the members of an operation are selected.
 
-use strum::VariantArray;
 use uuid::Uuid;
 
 use crate::domain::circuit_breaker::BreakerLimits;
@@ -138,16 +137,16 @@ impl MemberSelection {
         statuses.any(|status| !status.means_undecided())
     }
 
-    /// Makes a filter leave out what others have postponed, unless it asks for that by status.
+    /// Makes a filter leave out what is postponed, unless it asks for that by status.
     #[must_use]
-    pub fn sparing_postponed(mut self, effect: impl Into<Option<ChangeEffect>>) -> Self {
-        let effect = effect.into();
-
-        // A release by status still asks, because `--status on-hold` is its usual filter.
-        if (!self.names_state() || matches!(effect, Some(ChangeEffect::Release)))
-            && let Some(spared) = self.spared_mut()
-        {
-            spared.effect = effect;
+    pub fn sparing_postponed(mut self, effect: ChangeEffect) -> Self {
+        let names_stops = matches!(&self, Self::DeadLetters(matching)
+            if matching.filter.statuses.iter().any(|status| status.names_stops()));
+        // Followers belong to heads that were named by their ids.
+        let spares_own = !matches!(self, Self::WithFollowers(_));
+        if !names_stops && let Some(spared) = self.spared_mut() {
+            spared.effect = Some(effect);
+            spared.spares_own = spares_own;
         }
         self
     }
@@ -221,8 +220,9 @@ impl MemberSelection {
 pub struct SparedPostponements {
     /// What the change would do to them. `None` spares nothing.
     pub effect: Option<ChangeEffect>,
-    /// The operator, who may change their own.
     pub operator: Operator,
+    /// Whether the operator's own stops are spared too. Their own retry times never are.
+    pub spares_own: bool,
 }
 
 impl SparedPostponements {
@@ -233,12 +233,11 @@ impl SparedPostponements {
             .as_ref()
             .map(|effect| kind_names(effect.spared_kinds()));
         let role = self.operator.required_role(&tx.capabilities().session_role);
-        let is_release = matches!(self.effect, Some(ChangeEffect::Release));
         statement
             .param("spared_kinds", kinds)
             .param("actor", self.operator.name.clone())
             .param("role", role.map(str::to_owned))
-            .param("is_release", is_release)
+            .param("spares_own", self.spares_own)
     }
 
     /// Binds the parameters of `spared_row.sql`.
@@ -281,14 +280,10 @@ impl MatchingDeadLetters {
 
     /// Binds the parameters of `passing.sql` and `matching_dead_letters.sql`.
     pub(super) fn bind(&self, tx: &ReadTx<'_>, query: Query, admitted: &AdmittedRows) -> Statement {
-        let kinds = PostponementKind::VARIANTS.iter().copied();
-        let lasting_holds = kinds.filter(|kind| kind.is_lasting_hold());
-
         self.spared
             .bind(tx, bind_filter(tx, query, &self.filter, admitted))
             .param("no_op_states", no_op_names(&self.no_ops))
             .param("taken_back", &self.taken_back)
-            .param("lasting_holds", kind_names(lasting_holds))
             .param("one_per_message", self.one_per_message)
             .param("include_recovered", self.include_recovered)
             .param("sweep_generation", self.sweep_generation.clone())

@@ -1,5 +1,5 @@
 //! Counts the rows that match a filter but are left out of a change, because it would do nothing to
-//! them or because someone else has postponed them.
+//! them or because someone has postponed them.
 
 use std::cmp::Reverse;
 
@@ -19,10 +19,10 @@ use crate::store::service::fragments::{FILTERED_DEAD_LETTERS, MATCHING, around_w
 queries! {
     DEAD_LETTERS = [FILTERED_DEAD_LETTERS, MATCHING, "
         SELECT d.no_op, d.spared_kind AS kind, d.spared_actor AS actor,
-               shared_value(d.spared_reason) AS reason, count(*)
+               d.is_spared_own AS is_own, count(*)
         FROM matching AS d
         WHERE d.no_op IS NOT NULL OR d.spared_kind IS NOT NULL
-        GROUP BY 1, 2, 3"],
+        GROUP BY 1, 2, 3, 4"],
         needs: ["wh_dead_letters"];
 
     HANDED_OVER = [FILTERED_DEAD_LETTERS, MATCHING, "
@@ -30,19 +30,19 @@ queries! {
         needs: ["wh_dead_letters"];
 
     FOLLOWERS = [TAILS, "
-        SELECT NULL::text AS no_op, s.kind, s.actor, shared_value(s.reason) AS reason, count(*)
+        SELECT NULL::text AS no_op, s.kind, s.actor, s.is_own, count(*)
         FROM spared AS s
-        GROUP BY s.kind, s.actor"];
+        GROUP BY s.kind, s.actor, s.is_own"];
 
     WORK_ROWS = around_work_rows(
-        "SELECT no_op, kind, actor, shared_value(reason) AS reason, count(*) FROM (",
+        "SELECT no_op, kind, actor, is_own, count(*) FROM (",
         concat!("
             SELECT state.no_op, spared.*
             FROM passing AS p
             CROSS JOIN LATERAL (SELECT ", include_str!("work_row_no_op.sql"), " OFFSET 0) AS state (no_op)
             LEFT JOIN LATERAL (", include_str!("spared_row.sql"), ") AS spared ON state.no_op IS NULL
             WHERE state.no_op IS NOT NULL OR spared.kind IS NOT NULL"),
-        ") AS left_out GROUP BY 1, 2, 3",
+        ") AS left_out GROUP BY 1, 2, 3, 4",
     );
 }
 
@@ -52,7 +52,7 @@ struct LeftOutGroup {
     no_op: Option<String>,
     kind: Option<String>,
     actor: Option<String>,
-    reason: Option<String>,
+    is_own: Option<bool>,
     count: i64,
 }
 
@@ -87,7 +87,7 @@ pub async fn count_no_ops(
         Some(PostponedMatches {
             kind: group.kind.as_deref()?.parse::<PostponementKind>().ok()?,
             actor: group.actor.clone(),
-            reason: group.reason.clone(),
+            is_own: group.is_own == Some(true),
             count: group.count.unsigned_abs(),
         })
     });

@@ -2,7 +2,11 @@
 -- schedule is parked only if one of our operations set that schedule.
 CASE
     WHEN p.state_missing THEN NULL
-    WHEN 'parked' = ANY ($no_op_states::text[]) AND is_parked(p) THEN 'parked'
+    WHEN 'parked' = ANY ($no_op_states::text[]) AND is_parked(p) AND (
+        SELECT true FROM row_postponements_of(p, $service::text) AS park
+        WHERE park.kind = 'parked' AND park.until = 'infinity' AND is_own(park, $actor::text, $role::text)
+        LIMIT 1
+    ) THEN 'parked'
     WHEN 'not-leased' = ANY ($no_op_states) AND p.instance_id IS NULL THEN 'not-leased'
     -- A row keeps its error if an operator resets its attempts.
     WHEN 'not-attempted' = ANY ($no_op_states) AND p.attempts = 0 AND p.tries = 0 AND p.error IS NULL AND NOT has_failed(p)

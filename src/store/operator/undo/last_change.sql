@@ -4,7 +4,7 @@
 -- means that the actor made a later change, for example one that was already undone, so this may not be the one that the
 -- actor has in mind.
 WITH change AS MATERIALIZED (
-    SELECT o.operation_id, whole.action AS whole_action, job.name AS job, CASE
+    SELECT o.operation_id, o.done, whole.action AS whole_action, job.name AS job, CASE
         WHEN o.plan_digest IS NULL THEN o.started_at
         ELSE coalesce((SELECT max(a.recorded_at) FROM plan_applications AS a WHERE a.operation_id = o.operation_id), o.started_at)
     END AS at
@@ -26,13 +26,20 @@ WITH change AS MATERIALIZED (
           )
       )
 )
-SELECT c.operation_id AS id, c.job, c.at < (SELECT max(later.at) FROM change AS later) AS is_older
-FROM change AS c
-WHERE coalesce(c.whole_action, 'runbook') = 'runbook'
-  AND NOT EXISTS (
-      SELECT FROM whizbang_operator.operations AS u
-      WHERE is_undo_of(u, c.operation_id)
-        AND u.done > 0 AND u.settled_at IS NOT NULL
-  )
-ORDER BY c.at DESC, c.operation_id DESC
-LIMIT 1
+SELECT last.operation_id AS id, last.job, last.at < newest.at AS is_older,
+       CASE WHEN newest.job IS NULL AND newest.done > (
+           SELECT sum(u.done) FROM whizbang_operator.operations AS u WHERE is_undo_of(u, newest.operation_id)
+       ) THEN newest.operation_id END AS partly_undone
+FROM (SELECT * FROM change AS c ORDER BY c.at DESC, c.operation_id DESC LIMIT 1) AS newest
+LEFT JOIN (
+    SELECT *
+    FROM change AS c
+    WHERE coalesce(c.whole_action, 'runbook') = 'runbook'
+      AND NOT EXISTS (
+          SELECT FROM whizbang_operator.operations AS u
+          WHERE is_undo_of(u, c.operation_id)
+            AND u.done > 0 AND u.settled_at IS NOT NULL
+      )
+    ORDER BY c.at DESC, c.operation_id DESC
+    LIMIT 1
+) AS last ON true

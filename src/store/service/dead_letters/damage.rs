@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::domain::postponement::Operator;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
@@ -25,8 +24,6 @@ queries! {
         JOIN damaged_deliveries AS sent ON sent.dead_letter_id = d.dead_letter_id
         WHERE d.recovered_at > now() - interval '7 days'"],
         needs: ["wh_dead_letters"];
-
-    OTHERS_POSTPONED = [include_str!("damage/others_postponed.sql")], needs: ["wh_dead_letters"];
 
     CHANGED_DAMAGED_ROWS = ["
         SELECT EXISTS (
@@ -62,22 +59,6 @@ pub async fn has_changed_damaged_rows(tx: &mut ReadTx<'_>, operation: Uuid) -> R
     let query = statement(CHANGED_DAMAGED_ROWS).param("operation", operation);
     let (has_any,) = tx.fetch_one("look for damaged messages", query).await?;
     Ok(has_any)
-}
-
-/// Whether [`REPLAY_DAMAGED`](crate::domain::damage::REPLAY_DAMAGED) is known to select nothing
-/// that others have held or promoted.
-pub async fn is_replay_harmless(tx: &mut ReadTx<'_>, operator: &Operator) -> Result<bool> {
-    let capabilities = tx.capabilities();
-    if !capabilities.can_read("wh_dead_letters") {
-        return Ok(false);
-    }
-
-    let role = operator.required_role(&capabilities.session_role);
-    let query = statement(OTHERS_POSTPONED)
-        .param("actor", operator.name.clone())
-        .param("role", role.map(str::to_owned));
-    let (may_select_others,): (bool,) = tx.fetch_one("look for holds", query).await?;
-    Ok(!may_select_others)
 }
 
 /// The query behind [`count_sent`], for prefetching.

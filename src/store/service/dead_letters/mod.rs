@@ -152,10 +152,17 @@ pub struct ResolvedLetter {
     /// The service's recovery doesn't find them.
     pub has_scope_only_in_hops: bool,
     pub postponement: Option<Postponement>,
-    /// The postponement that a hold has covered, once [`add_recorded_decisions`] has looked it up.
-    pub covered: Option<Postponement>,
+    /// The postponements below that one, once [`add_recorded_decisions`] has looked them up.
+    pub covered: Vec<Postponement>,
     /// The message that `dlq edit` sent in its place.
     pub edited_copy: Option<Uuid>,
+}
+
+impl ResolvedLetter {
+    /// Everything that postpones it, the last decision first.
+    pub fn postponements(&self) -> impl Iterator<Item = &Postponement> {
+        self.postponement.iter().chain(&self.covered)
+    }
 }
 
 impl AsRef<ResolvedLetter> for ResolvedLetter {
@@ -399,7 +406,7 @@ impl FromRow<'_, PgRow> for ResolvedLetter {
             was_parked: row.try_get("parked")?,
             has_scope_only_in_hops: row.try_get("scope_only_in_hops")?,
             postponement: decode_postponement(row)?,
-            covered: None,
+            covered: Vec::new(),
             edited_copy: row.try_get("edited_copy")?,
         })
     }
@@ -451,7 +458,7 @@ pub async fn fetch_postponements(
 }
 
 /// Adds what only the audit log knows about the postponements of dead letters: the role behind each,
-/// and the one that a hold has covered.
+/// and those that a hold has covered.
 pub async fn add_recorded_decisions(
     tx: &mut ReadTx<'_>,
     letters: impl Iterator<Item = &mut ResolvedLetter>,
@@ -463,17 +470,29 @@ pub async fn add_recorded_decisions(
         return Ok(());
     }
 
-    let query = statement(POSTPONEMENTS).param("ids", Vec::from_iter(by_id.keys().copied()));
-    let layers: Vec<(Uuid, bool, Json<Postponement>)> =
-        tx.fetch_all("look up who postponed them", query).await?;
+    let layers = fetch_postponement_layers(tx, &Vec::from_iter(by_id.keys().copied())).await?;
     for (id, is_top, Json(postponement)) in layers {
         match by_id.get_mut(&id) {
             Some(found) if is_top => found.postponement = Some(postponement),
-            Some(found) => found.covered = Some(postponement),
+            Some(found) => found.covered.push(postponement),
             None => {}
         }
     }
     Ok(())
+}
+
+/// Reads every postponement of these dead letters, with the id and whether it is the last one.
+pub async fn fetch_postponement_layers(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+) -> Result<Vec<(Uuid, bool, Json<Postponement>)>> {
+    tx.fetch_all("look up who postponed them", postponement_layers_query(ids))
+        .await
+}
+
+/// The query behind [`fetch_postponement_layers`], for prefetching.
+pub fn postponement_layers_query(ids: &[Uuid]) -> Statement {
+    statement(POSTPONEMENTS).param("ids", ids)
 }
 
 /// Decodes the `postponement` column.

@@ -95,8 +95,7 @@ struct DetailsRow {
     has_hops: bool,
     was_tried: bool,
     was_discarded: bool,
-    postponement: Option<Json<Postponement>>,
-    covered: Option<Json<Postponement>>,
+    postponements: Option<Json<Vec<Postponement>>>,
     edited_copy: Option<Uuid>,
 }
 
@@ -188,8 +187,7 @@ impl DetailsRow {
             at_most_once_schedule: message::at_most_once_schedule(&self.schedule),
             overlong_column: self.too_long,
             event_id,
-            postponement: self.postponement.map(|json| json.0),
-            covered: self.covered.map(|json| json.0),
+            postponements: self.postponements.map(|json| json.0).unwrap_or_default(),
             edited_copy: self.edited_copy,
             is_in_work_table: self.is_in_work_table,
             refused_row_remains: self.refused_row_remains,

@@ -1,6 +1,6 @@
 -- Follows passing.sql, and defines `matching`: the dead letters that a filter selects for a change. "no_op" is the
 -- first of $no_op_states (domain/no_op.rs) that a dead letter is in, which leaves the change nothing to do. Otherwise,
--- "spared_kind" is set if someone other than $actor has postponed it in one of the ways of $spared_kinds.
+-- "spared_kind" is set if someone has postponed it in one of the ways of $spared_kinds.
 --
 -- With $one_per_message, the newest unrecovered dead letter stands for its message, or else the newest.
 , matching AS NOT MATERIALIZED (
@@ -8,11 +8,11 @@
            d.*,
            letter_emission_columns(d),
            sent_stream_of(d) AS sent_stream_id,
-           state.no_op, spared.kind AS spared_kind, spared.actor AS spared_actor, spared.reason AS spared_reason
+           state.no_op, spared.kind AS spared_kind, spared.actor AS spared_actor, spared.is_own AS is_spared_own
     FROM passing AS d
     LEFT JOIN LATERAL (
         SELECT * FROM letter_postponement_of(d) AS found
-        WHERE $spared_kinds::text[] IS NOT NULL OR $no_op_states::text[] && '{on-hold,held-by-operator}'
+        WHERE $spared_kinds::text[] IS NOT NULL OR $no_op_states::text[] && '{held-by-operator,held-until-deploy}'
     ) AS postponed ON true
     CROSS JOIN LATERAL (
         SELECT CASE
@@ -29,11 +29,9 @@
                  AND has_disposition(d, 'mark-permanently-failed') THEN 'given-up-by-operator'
             WHEN 'given-up-by-service' = ANY ($no_op_states) AND has_status(d, 'given-up')
                  AND NOT has_disposition(d, 'mark-permanently-failed') THEN 'given-up-by-service'
-            WHEN 'on-hold' = ANY ($no_op_states) AND is_held_indefinitely(d) AND postponed.kind = ANY ($lasting_holds::text[])
-                THEN 'on-hold'
-            WHEN 'held-by-operator' = ANY ($no_op_states) AND is_held_indefinitely(d)
-                 AND (postponed.kind IN ('reserved', 'promoted')) IS NOT TRUE THEN 'held-by-operator'
-            WHEN 'held-until-deploy' = ANY ($no_op_states) AND is_held_until_deploy(d) THEN 'held-until-deploy'
+            WHEN 'held-by-operator' = ANY ($no_op_states) AND has_own_postponement(d, postponed, 'held') THEN 'held-by-operator'
+            WHEN 'held-until-deploy' = ANY ($no_op_states) AND has_own_postponement(d, postponed, 'held-until-deploy')
+                THEN 'held-until-deploy'
             WHEN 'not-held' = ANY ($no_op_states) AND awaits_service(d) THEN 'not-held'
         END
         OFFSET 0

@@ -12,15 +12,17 @@ use crate::domain::failure_reason::FailureReason;
 use crate::domain::recorded::Recorded;
 use crate::domain::rejection::Rejection;
 use crate::domain::rerun::{
-    LikelyLoss, MessageSource, RerunEvidence, StreamLifecycle, StreamPurge, StreamRestore,
-    SupersedingEvent,
+    GuardQuestion, LikelyLoss, MessageSource, RerunEvidence, StreamLifecycle, StreamPurge,
+    StreamRestore, SupersedingEvent, UncheckedGuard,
 };
-use crate::domain::tables::SourceTable;
+use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::store::postgres::query::Query;
+use crate::store::postgres::quoting::quote_identifier;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::health::instances;
+use crate::store::service::schema::privileges::format_select_grant;
 
 queries! {
     // The messages for EVIDENCE: dead letters.
@@ -131,7 +133,7 @@ pub async fn fetch_purge_times(
     tx: &mut ReadTx<'_>,
     streams: Vec<Uuid>,
 ) -> Result<BTreeMap<Uuid, Instant>> {
-    if !tx.can_check(PURGE_MARKERS) {
+    if !tx.capabilities().can_read(PURGE_MARKERS) {
         return Ok(BTreeMap::new());
     }
 
@@ -144,25 +146,40 @@ pub const PURGE_MARKERS: &str = "wh_stream_purge_markers";
 /// The pairs of ephemeral and permanent types that may share a stream. If there are any, only the
 /// service can tell whether a stream accepts an event.
 const MIXING_ALLOWANCES: &str = "wh_mixed_stream_allowances";
+const LIFECYCLE: [&str; 2] = ["wh_stream_lifecycle", "wh_archive_restore_requests"];
+const HANDLED: [&str; 2] = ["wh_receptor_handled", "wh_receptor_handled_coverage"];
+const APPLIED: &str = "wh_perspective_applied";
+
+/// Returns the guard that asks `question`, if the schema has its table and this role can't read it.
+/// A statement reads such a table through a shape, which is then empty.
+fn find_unchecked(
+    tx: &ReadTx<'_>,
+    question: GuardQuestion,
+    tables: &[&str],
+) -> Option<UncheckedGuard> {
+    let schema = tx.capabilities();
+    let denied = tables
+        .iter()
+        .filter(|table| schema.has_table(table) && !schema.can_read(table));
+    let service = quote_identifier(&schema.service);
+    let denied = Vec::from_iter(denied.map(|table| format!("{service}.{table}")));
+    (!denied.is_empty()).then(|| UncheckedGuard {
+        question,
+        grant: format_select_grant(&denied, &schema.session_role),
+    })
+}
+
+/// Returns the guard against purged streams, if this role can't read its table.
+pub fn find_unchecked_purges(tx: &ReadTx<'_>) -> Option<UncheckedGuard> {
+    find_unchecked(tx, GuardQuestion::IsPurged, &[PURGE_MARKERS])
+}
 
 async fn read_evidence(tx: &mut ReadTx<'_>, query: Statement) -> Result<EvidenceById> {
-    // The statement reads these tables through shapes, which are empty without a grant. `can_check`
-    // records a missing grant, so that it gets reported.
-    let tables = [
-        PURGE_MARKERS,
-        "wh_receptor_handled",
-        "wh_receptor_handled_coverage",
-        "wh_perspective_applied",
-    ];
-    for table in tables {
-        tx.can_check(table);
-    }
-
-    let knows_archive =
-        tx.can_check("wh_stream_lifecycle") && tx.can_check("wh_archive_restore_requests");
+    let schema = tx.capabilities();
+    let knows_archive = LIFECYCLE.iter().all(|table| schema.can_read(table));
     let knows_allowances =
-        !tx.capabilities().has_table(MIXING_ALLOWANCES) || tx.can_check(MIXING_ALLOWANCES);
-    let refuses_mixing = tx.capabilities().recovery_rules().follows_message && knows_allowances;
+        !schema.has_table(MIXING_ALLOWANCES) || schema.can_read(MIXING_ALLOWANCES);
+    let refuses_mixing = schema.recovery_rules().follows_message && knows_allowances;
     let rows: Vec<RerunEvidenceRow> = tx
         .fetch_all("check whether the messages may run again", query)
         .await?;
@@ -178,11 +195,13 @@ async fn read_evidence(tx: &mut ReadTx<'_>, query: Statement) -> Result<Evidence
     }
 
     let into_entry = |row: RerunEvidenceRow| {
-        let loss = row.likely_loss(running_since, rejection);
-        (
-            row.id,
-            row.into_evidence(knows_archive, refuses_mixing, loss),
-        )
+        let id = row.id;
+        let evidence = RerunEvidence {
+            unchecked: row.list_unchecked(tx),
+            likely_loss: row.likely_loss(running_since, rejection),
+            ..row.into_evidence(knows_archive, refuses_mixing)
+        };
+        (id, evidence)
     };
     Ok(rows.into_iter().map(into_entry).collect())
 }
@@ -203,8 +222,9 @@ struct RerunEvidenceRow {
     predates_stream: bool,
     was_claimed: bool,
     began_receptors: bool,
+    /// When its last attempt was over, if that is known.
     dead_lettered_at: Option<Instant>,
-    /// Whether requeuing it leads to a publish, which the broker may reject.
+    /// Whether running it leads to a publish, which the broker may reject.
     is_published: bool,
 
     restore_state: Option<String>,
@@ -218,6 +238,32 @@ struct RerunEvidenceRow {
 }
 
 impl RerunEvidenceRow {
+    fn list_unchecked(&self, tx: &ReadTx<'_>) -> Vec<UncheckedGuard> {
+        use GuardQuestion::{IsPurged, IsStreamClosed, WasHandled, WouldMixStream};
+
+        let table = self.source_table.known().map(SourceTable::replay_table);
+        let has_stream = self.stream_id.is_some_and(|stream| !stream.is_nil());
+        let guards: [(bool, _, &[&str]); 5] = [
+            (has_stream, IsPurged, &[PURGE_MARKERS]),
+            (has_stream, IsStreamClosed, &LIFECYCLE),
+            (self.differs_in_kind, WouldMixStream, &[MIXING_ALLOWANCES]),
+            (
+                table == Some(WorkTable::Inbox) && self.is_event,
+                WasHandled,
+                &HANDLED,
+            ),
+            (
+                table == Some(WorkTable::Perspective),
+                WasHandled,
+                &[APPLIED],
+            ),
+        ];
+        let applying = guards.into_iter().filter(|(applies, ..)| *applies);
+        applying
+            .filter_map(|(_, question, tables)| find_unchecked(tx, question, tables))
+            .collect()
+    }
+
     fn likely_loss(
         &self,
         running_since: Option<Instant>,
@@ -234,12 +280,7 @@ impl RerunEvidenceRow {
         rejection.map(LikelyLoss::Publish)
     }
 
-    fn into_evidence(
-        self,
-        knows_archive: bool,
-        refuses_mixing: bool,
-        likely_loss: Option<LikelyLoss>,
-    ) -> RerunEvidence {
+    fn into_evidence(self, knows_archive: bool, refuses_mixing: bool) -> RerunEvidence {
         let restore = match self.restore_state.as_deref() {
             Some("Pending" | "Restoring") => Some(StreamRestore::Running),
             Some("Failed") => Some(StreamRestore::Failed {
@@ -252,7 +293,8 @@ impl RerunEvidenceRow {
             table: self.source_table.known().map(SourceTable::replay_table),
             is_event: self.is_event,
             is_stored: self.is_stored,
-            likely_loss,
+            likely_loss: None,
+            unchecked: Vec::new(),
             may_be_cut_off: self.was_claimed && self.predates_stream,
             stream: StreamLifecycle {
                 purge: self

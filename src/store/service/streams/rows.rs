@@ -76,6 +76,7 @@ pub async fn fetch_rows_with_context(
         if let Some(change) = records.last_schedule(&facts.row) {
             if change.is_in_effect(&facts.row) {
                 facts.parked_by = change.is_park().then(|| change.to_parked_by());
+                facts.earlier_parks = records.earlier_parks(&facts.row, tx.now());
             } else if change.was_lost(Some(&facts.row), tx.now()) {
                 facts.lost_park = Some(change.to_parked_by());
             }
@@ -169,6 +170,7 @@ impl FromRow<'_, PgRow> for RowFacts {
             occurrence: None,
             wait: RowWait::default(),
             parked_by: None,
+            earlier_parks: Vec::new(),
             lost_park: None,
         })
     }

@@ -9,7 +9,7 @@ use crate::base::instant::Instant;
 use crate::domain::backoff::MAX_DELAY;
 use crate::domain::circuit_breaker::renewal::is_renewed;
 use crate::domain::diagnosis::ParkedBy;
-use crate::domain::postponement::{Operator, OperatorRole, Postponement, PostponementKind};
+use crate::domain::postponement::{Postponement, PostponementKind};
 use crate::domain::recorded::Recorded;
 use crate::domain::tables::ItemTable;
 use crate::domain::work_row::WorkRow;
@@ -56,6 +56,10 @@ impl RecordedSchedule {
         self.kind.is_park()
     }
 
+    pub fn parks_beyond(&self, time: Instant) -> bool {
+        self.is_park() && self.until > Some(time)
+    }
+
     /// Whether `row` is still as this change left it.
     ///
     /// A different schedule means that someone else changed it. So does a different attempt count,
@@ -81,13 +85,14 @@ impl RecordedSchedule {
             .and_then(WorkRow::own_schedule)
             .unwrap_or(now)
             .max(now);
-        self.is_park() && self.until > Some(runs_at) && runs_at <= now.saturating_add(MAX_DELAY)
+        self.parks_beyond(runs_at) && runs_at <= now.saturating_add(MAX_DELAY)
     }
 
     pub fn to_parked_by(&self) -> ParkedBy {
         ParkedBy {
             operation_id: self.operation_id,
             actor: self.actor.clone(),
+            role: self.role.clone(),
             reason: self.reason.clone(),
             at: self.started_at,
             is_own: false,
@@ -136,51 +141,92 @@ impl ScheduleHistory {
         self.of(row).find(|change| change.is_in_effect(row))
     }
 
-    /// The postponements that the row's current one has only extended.
-    pub fn underlying(&self, row: &WorkRow, now: Instant) -> Vec<Postponement> {
+    /// Everything that keeps the row waiting, beginning with what has set its schedule. Each comes
+    /// with the operation that has made it, if there is one.
+    pub fn postponements(&self, row: &WorkRow, now: Instant) -> Vec<(Postponement, Option<Uuid>)> {
+        let in_effect = self.in_effect(row);
+        let recorded = in_effect.map(RecordedSchedule::to_postponement);
+        let current = Postponement::of_row(row, recorded, now);
+        let current = current.map(|it| (it, in_effect.map(|change| change.operation_id)));
+
         let standing = || self.of(row).filter(|change| change.is_standing);
+        let earlier = standing()
+            .filter(|change| in_effect.is_none_or(|it| it.operation_id != change.operation_id))
+            .map(|change| (change.to_postponement(), Some(change.operation_id)));
+
         let application = standing()
             .find_map(|change| change.application_schedule)
             .map(|time| Postponement::anonymous(PostponementKind::Scheduled, time));
-
         let manual = standing()
             .filter_map(|change| change.manual_schedule)
             .map(|time| Postponement::anonymous(PostponementKind::Rescheduled, time));
+        // The row was already parked when the first of our parks came.
+        let was_parked =
+            in_effect.is_some() && self.schedule_without(row, |_| true) == Some(Instant::Infinity);
+        let unrecorded = Postponement::of_row(row, None, now).filter(|_| was_parked);
+        let anonymous = application.into_iter().chain(manual).chain(unrecorded);
 
-        let earlier = standing().filter(|change| !change.is_in_effect(row));
-        let all = earlier
-            .map(RecordedSchedule::to_postponement)
-            .chain(application)
-            .chain(manual);
-        all.filter(|it| now < it.until && Some(it.until) <= row.scheduled_for)
-            .collect()
+        let below = earlier.chain(anonymous.map(|it| (it, None)));
+        let below = below.filter(|(it, _)| now < it.until && Some(it.until) <= row.scheduled_for);
+        current.into_iter().chain(below).collect()
     }
 
-    /// The schedule that the row had before `park`, and before any parks of the same person that
-    /// this one has extended or shortened. `operator` decides whether roles tell people apart.
-    pub fn schedule_before(
+    /// The schedule that the row would have without the parks for which `is_ended` is true, and
+    /// those that have ended before.
+    pub fn schedule_without(
         &self,
         row: &WorkRow,
-        park: &RecordedSchedule,
-        operator: &Operator,
+        is_ended: impl Fn(&RecordedSchedule) -> bool,
     ) -> Option<Instant> {
-        let is_by_same_person = |other: &RecordedSchedule| {
-            let ignores_roles = matches!(operator.role, OperatorRole::Any);
-            other.actor == park.actor && (ignores_roles || other.role == park.role)
-        };
-        let from_park = self
-            .of(row)
-            .skip_while(|it| it.operation_id != park.operation_id);
-
-        let mut before = park.scheduled_before;
-        for earlier in from_park.skip(1) {
-            if !earlier.is_park() || !is_by_same_person(earlier) || earlier.until != before {
+        let mut schedule = row.scheduled_for;
+        let changes = self.of(row).skip_while(|it| !it.is_in_effect(row));
+        for (index, change) in changes.enumerate() {
+            // The last one may have been renewed since.
+            let has_set_it = index == 0 || change.until == schedule;
+            if !change.is_park() || !has_set_it || (change.is_standing && !is_ended(change)) {
                 break;
             }
-            before = earlier.scheduled_before;
+            schedule = change.scheduled_before;
         }
-        before
+        schedule
     }
+
+    /// The postponement that `operation` has given the row.
+    pub fn made_by(&self, row: &WorkRow, operation: Uuid) -> Option<Postponement> {
+        let change = self.of(row).find(|it| it.operation_id == operation);
+        change.map(RecordedSchedule::to_postponement)
+    }
+
+    /// Whether others have parked or unparked the row since `operation` parked it, although it looks
+    /// the same. Restoring the saved row would then end their parks, or bring one back.
+    pub fn is_park_entangled(&self, row: &WorkRow, operation: Uuid) -> bool {
+        let changes = Vec::from_iter(self.of(row));
+        let Some(index) = changes.iter().position(|it| it.operation_id == operation) else {
+            return false;
+        };
+
+        let is_second = |it: &RecordedSchedule| {
+            it.until == Some(Instant::Infinity) && it.scheduled_before == it.until
+        };
+        let earlier = changes[index + 1..]
+            .iter()
+            .take_while(|it| it.until == Some(Instant::Infinity));
+        let mut earlier = earlier.peekable();
+        let has_lost_base = is_second(changes[index])
+            && earlier.peek().is_some()
+            && earlier.all(|it| !it.is_standing);
+        has_lost_base || changes[..index].iter().any(|it| it.is_standing)
+    }
+}
+
+/// Finds the parks and retries that no later operation has ended, each row's newest first.
+pub async fn fetch_standing(
+    tx: &mut ReadTx<'_>,
+    message_ids: &[Uuid],
+) -> Result<Vec<RecordedSchedule>> {
+    let history = ScheduleHistory::fetch(tx, message_ids).await?;
+    let changes = history.0.into_values().flatten();
+    Ok(changes.filter(|change| change.is_standing).collect())
 }
 
 /// Finds the last park or retry of each row that no later operation has ended.
@@ -188,9 +234,7 @@ pub async fn fetch_latest(
     tx: &mut ReadTx<'_>,
     message_ids: &[Uuid],
 ) -> Result<Vec<RecordedSchedule>> {
-    let history = ScheduleHistory::fetch(tx, message_ids).await?;
-    let mut changes = Vec::from_iter(history.0.into_values().flatten());
-    changes.retain(|change| change.is_standing);
+    let mut changes = fetch_standing(tx, message_ids).await?;
     changes.dedup_by(|a, b| a.message_id == b.message_id && a.source_table == b.source_table);
     Ok(changes)
 }
@@ -198,13 +242,13 @@ pub async fn fetch_latest(
 const ERROR_CONTEXT: &str = "look up who parked the rows";
 
 /// The query behind [`ScheduleHistory::fetch`], for prefetching.
-pub(super) fn history_query(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
+pub fn history_query(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
     statement_if(tx.capabilities().operations_readable, HISTORY)
         .param("messages", message_ids)
         .param("service", tx.service())
 }
 
-/// A cheap check before [`fetch_latest`], for batching. It returns a row if we ever changed one of
+/// A cheap check before [`fetch_standing`], for batching. It returns a row if we ever changed one of
 /// these messages.
 pub(in crate::store) fn changed_query(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
     statement_if(tx.capabilities().operations_readable, CHANGED).param("messages", message_ids)

@@ -6,6 +6,7 @@ use uuid::Uuid;
 
 use super::parks::{self, RecordedSchedule};
 use crate::base::instant::Instant;
+use crate::domain::diagnosis::ParkedBy;
 use crate::domain::diagnosis::cause::USUAL_WAIT;
 use crate::domain::row_wait::{RecordedWait, RowWait};
 use crate::domain::work_row::WorkRow;
@@ -58,7 +59,7 @@ impl WaitRecords {
             let history = parks::history_query(tx, &changed_ids);
             tx.prefetch(ERROR_CONTEXT, vec![history, query.clone()])
                 .await;
-            records.schedules = parks::fetch_latest(tx, &changed_ids).await?;
+            records.schedules = parks::fetch_standing(tx, &changed_ids).await?;
         }
 
         let [releases] = tx.batch(ERROR_CONTEXT, [query]).await?;
@@ -74,6 +75,13 @@ impl WaitRecords {
     /// The row's last park or retry, unless a later operation has ended it.
     pub fn last_schedule(&self, row: &WorkRow) -> Option<&RecordedSchedule> {
         self.schedules.iter().find(|change| change.is_about(row))
+    }
+
+    /// The parks that would still keep the row waiting without its last one, the newest first.
+    pub fn earlier_parks(&self, row: &WorkRow, now: Instant) -> Vec<ParkedBy> {
+        let changes = self.schedules.iter().filter(|change| change.is_about(row));
+        let parks = changes.skip(1).filter(|change| change.parks_beyond(now));
+        parks.map(RecordedSchedule::to_parked_by).collect()
     }
 
     pub fn wait_of(&self, row: &WorkRow, now: Instant) -> RowWait {

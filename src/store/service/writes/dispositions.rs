@@ -21,6 +21,7 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::dead_letters;
 use crate::store::service::fragments::RECENT_GENERATIONS;
 
 queries! {
@@ -34,6 +35,7 @@ queries! {
     NOTED = [include_str!("dispositions/noted.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
     SWEEPABLE = [include_str!("dispositions/sweepable.sql")], needs: ["wh_dead_letters"];
     SWEPT = [include_str!("dispositions/swept.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
+    OLDER = [include_str!("dispositions/older.sql")], needs: ["wh_dead_letters"];
     STATE = [include_str!("dispositions/state.sql")], needs: ["wh_dead_letters"];
     DUE_BEFORE_HOLD = [include_str!("dispositions/due_before_hold.sql")],
         needs: ["wh_dead_letters"];
@@ -157,6 +159,23 @@ fn bind_expected_state(sql: Query, letters: &[(&DeadLetter, Option<Instant>)]) -
         .param("expected_dispositions", dispositions)
 }
 
+/// Locks the older dead letters from which the service could requeue the messages of these.
+pub async fn lock_older(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
+    const ERROR_CONTEXT: &str = "look for older dead letters";
+
+    let query = statement(OLDER).param("ids", ids);
+    let found: BTreeSet<Uuid> = tx.fetch_ids(ERROR_CONTEXT, query.clone()).await?;
+    if found.is_empty() {
+        return Ok(found);
+    }
+
+    let wait = true;
+    dead_letters::lock(tx, &Vec::from_iter(found.iter().copied()), wait).await?;
+    // Someone may have decided about one before the lock.
+    let remaining: BTreeSet<Uuid> = tx.fetch_ids(ERROR_CONTEXT, query).await?;
+    Ok(&found & &remaining)
+}
+
 /// Appends a line to the notes, and returns the new states.
 pub async fn add_note(
     tx: &mut AuditedTx<'_>,
@@ -211,7 +230,7 @@ async fn update_dead_letters(
 }
 
 /// Reads the columns of dead letters that operators and recovery change.
-pub(super) async fn fetch_current_states(
+pub async fn fetch_current_states(
     tx: &mut ReadTx<'_>,
     ids: &BTreeSet<Uuid>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {

@@ -29,6 +29,8 @@ queries! {
     FLAG_REWINDS = [include_str!("undo/flag_rewinds.sql")];
     NO_LONGER_SUPERSEDED = [include_str!("undo/no_longer_superseded.sql"), rows::UPDATE],
         tables: ["wh_dead_letters"];
+    OLDER = [include_str!("undo/older.sql"), "SELECT id FROM given"], needs: ["wh_dead_letters"];
+    OLDER_RESTORED = [include_str!("undo/older.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
     UNOBSERVED = [include_str!("undo/unobserved.sql"), rows::UPDATE],
         needs: ["wh_message_deduplication.observation_count"],
         tables: ["wh_message_deduplication"];
@@ -490,6 +492,22 @@ pub async fn restore_decisions(
     items: &[i32],
 ) -> Result<BTreeSet<i32>> {
     restore_dead_letters(tx, operation, items, &DECISION_COLUMNS).await
+}
+
+/// Restores the older dead letters that the decisions of these items have covered.
+pub async fn restore_older(tx: &mut AuditedTx<'_>, operation: Uuid, items: &[i32]) -> Result<()> {
+    if !items.is_empty() {
+        let error_context = "restore the older dead letters";
+        let covered = items_query(OLDER, operation, items);
+        let covered: Vec<Uuid> = tx.fetch_ids(error_context, covered).await?;
+        let wait = true;
+        dead_letters::lock(tx, &covered, wait).await?;
+
+        items_query(OLDER_RESTORED, operation, items)
+            .update(tx, error_context, "wh_dead_letters", &DECISION_COLUMNS)
+            .await?;
+    }
+    Ok(())
 }
 
 /// The columns that change when a replay hands a dead letter to the service.

@@ -64,7 +64,7 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
             18,
         ),
         (
-            &["unpark", "--keep-attempts"],
+            &["unpark", "--keep-attempts", "--include-postponed"],
             "scheduled_for > now() AND scheduled_for < 'infinity'",
             18,
         ),
@@ -81,6 +81,8 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
         (
             &[
                 "promote",
+                "--min-attempts",
+                "0",
                 "--failed-with",
                 "5",
                 "--failed-with",

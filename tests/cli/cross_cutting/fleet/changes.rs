@@ -99,7 +99,7 @@ async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
 
     let letter = shop
         .orders
-        .insert(DeadLetter::outbox_without_stream())
+        .insert(DeadLetter::outbox_without_stream().needs_decision())
         .await;
     shop.run(&format!("undo {} --fleet shop", Uuid::now_v7()))
         .expect_status(6);

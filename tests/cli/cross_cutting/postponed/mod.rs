@@ -1,6 +1,7 @@
-//! A filter leaves alone what someone else has postponed.
+//! A change leaves alone what someone has postponed, unless it asks for that.
 
 mod pairs;
+mod stops;
 mod table;
 mod until_deploy;
 
@@ -40,9 +41,9 @@ async fn a_note_is_only_a_note(db: TestDatabase) {
         let note = command(&db, ME, &format!("dlq note {held} --yes")).args([text]);
         note.run().expect_status(0);
 
-        change(&db, ME, "replay --all").expect_status(0);
+        change(&db, ME, "replay --all").expect_status(6);
         assert_eq!(count_queued(&db).await, 0, "{text}");
-        let give_up = change(&db, ME, "dlq give-up --all").expect_status(0);
+        let give_up = change(&db, ME, "dlq give-up --all").expect_status(6);
         give_up.assert_stderr_contains("1 match that maria has put on hold");
     }
 }
@@ -64,7 +65,7 @@ async fn a_filter_says_what_it_leaves_out_and_an_id_what_it_overrides(db: TestDa
     }
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(S, EPlus))]
 async fn a_release_asks_separately_about_other_peoples(db: TestDatabase) {
     for (postpone, release, still_postponed) in [
         (
@@ -87,22 +88,22 @@ async fn a_release_asks_separately_about_other_peoples(db: TestDatabase) {
             change(&db, actor, &format!("{postpone} {id}")).expect_status(0);
         }
 
-        for (answer, remaining) in [("n", 1), ("y", 0)] {
+        for (answer, remaining, status) in [("n", 1, 3), ("y", 0, 0)] {
             let mut terminal = command(&db, ME, release).spawn_on_terminal();
             terminal.expect("by maria");
-            terminal.expect("too?");
+            terminal.expect("anyway?");
             terminal.send_line(answer);
             terminal.expect("Continue?");
             terminal.send_line("y");
 
-            terminal.finish().expect_status(0);
+            terminal.finish().expect_status(status);
             let count: i64 = db.scalar(still_postponed).await;
             assert_eq!(count, remaining, "{release}");
         }
     }
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(S, EPlus))]
 async fn a_sweep_and_a_stored_plan_respect_a_retry_time(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     let row = db.insert(Row::outbox().failed("timeout")).await;
@@ -139,7 +140,7 @@ async fn unpark_ends_all_parks_of_one_person_and_no_other(db: TestDatabase) {
          FROM wh_outbox";
     change(&db, COLLEAGUE, &format!("park {id} --until +2h")).expect_status(0);
     for until in ["+30d", "+5h", "+6h"] {
-        change(&db, ME, &format!("park --all --until {until}")).expect_status(0);
+        change(&db, ME, &format!("park {id} --until {until}")).expect_status(0);
     }
 
     change(&db, ME, "unpark --all").expect_status(0);
@@ -211,7 +212,7 @@ async fn the_healing_job_leaves_a_promoted_message_alone(db: TestDatabase) {
     heal.run().expect_status(0);
     assert_eq!(count_queued(&db).await, 0);
 
-    change(&db, ME, "replay --cause transient").expect_status(0);
+    change(&db, COLLEAGUE, "replay --cause transient --status promoted").expect_status(0);
     assert_eq!(count_queued(&db).await, 1);
 }
 
@@ -219,7 +220,7 @@ async fn the_healing_job_leaves_a_promoted_message_alone(db: TestDatabase) {
 async fn a_shared_login_is_two_people_unless_they_choose_one_name(db: TestDatabase) {
     let run = |program: Whizbang, line: &str| {
         let line = format!("{line} --reason r --yes");
-        program.args(line.split(' ')).run().expect_status(0)
+        program.args(line.split(' ')).run()
     };
     let given_up = "SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 4";
     for (program, name) in [
@@ -228,13 +229,16 @@ async fn a_shared_login_is_two_people_unless_they_choose_one_name(db: TestDataba
         (Whizbang::new(&db).by_owner(), " --actor deploy"),
     ] {
         let id = db.insert(DeadLetter::outbox_without_stream()).await;
-        run(program, &format!("dlq hold {id}{name}"));
+        run(program, &format!("dlq hold {id}{name}")).expect_status(0);
     }
 
-    run(Whizbang::new(&db), "dlq give-up --all").assert_stderr_contains("(role ");
+    run(Whizbang::new(&db), "dlq give-up --status on-hold").assert_stdout_contains("(role ");
     assert_eq!(db.scalar::<i64>(given_up).await, 1);
 
-    run(Whizbang::new(&db), "dlq give-up --all --actor deploy");
+    run(
+        Whizbang::new(&db),
+        "dlq give-up --status on-hold --actor deploy",
+    );
     assert_eq!(db.scalar::<i64>(given_up).await, 2);
 }
 
@@ -247,7 +251,7 @@ async fn a_hold_covers_a_promotion_until_its_holder_ends_it(db: TestDatabase) {
     change(&db, COLLEAGUE, &format!("promote {id} --generation 1")).expect_status(0);
 
     screens.add(&change(&db, ME, "dlq hold --all").expect_status(0));
-    change(&db, COLLEAGUE, "replay --all").expect_status(0);
+    change(&db, COLLEAGUE, "replay --status on-hold").expect_status(6);
     assert_eq!(count_queued(&db).await, 0);
     for verb in ["replay", "dlq give-up"] {
         let preview = change(&db, ME, &format!("{verb} {id} --dry-run"));
@@ -259,21 +263,21 @@ async fn a_hold_covers_a_promotion_until_its_holder_ends_it(db: TestDatabase) {
 
     let unhold = change(&db, ME, "dlq unhold --all").expect_status(0);
     screens.add(&unhold);
-    screens.add(&change(&db, ME, "dlq give-up --all").expect_status(0));
+    screens.add(&change(&db, ME, "dlq give-up --all").expect_status(6));
 
     // After an undo, the hold covers the promotion again.
     change(&db, ME, "undo").expect_status(0);
     change(&db, ME, "dlq unhold --status on-hold").expect_status(0);
-    change(&db, ME, "replay --all").expect_status(0);
+    change(&db, COLLEAGUE, "replay --status promoted").expect_status(0);
     assert_eq!(count_queued(&db).await, 1);
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(S, EPlus))]
 async fn an_unhold_ends_what_it_covers_if_that_is_asked_for_or_ones_own(db: TestDatabase) {
     for (decider, unholder, unhold) in [
-        (COLLEAGUE, ME, "ID"),
+        (COLLEAGUE, ME, "ID --include-postponed"),
         (COLLEAGUE, ME, "--all --include-postponed"),
-        (COLLEAGUE, "tom", "--all"),
+        (COLLEAGUE, "tom", "--all --include-postponed"),
         (ME, ME, "--all"),
     ] {
         let id = db.insert(DeadLetter::outbox_without_stream()).await;
@@ -288,7 +292,7 @@ async fn an_unhold_ends_what_it_covers_if_that_is_asked_for_or_ones_own(db: Test
     }
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(S, EPlus))]
 async fn an_unhold_does_not_let_a_follower_overtake_what_it_restores(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = |age| DeadLetter::outbox().stream(stream).at(age);
@@ -345,8 +349,8 @@ async fn followers_are_treated_like_the_matches_of_a_filter(db: TestDatabase) {
     db.insert(row("-5m").scheduled_in("14d")).await;
     let parked = db.insert(row("-4m")).await;
     db.insert(row("-3m")).await;
-    change(&db, ME, &format!("park {own}")).expect_status(0);
-    change(&db, COLLEAGUE, &format!("park {parked} {head}")).expect_status(0);
+    change(&db, ME, &format!("park {own} {head}")).expect_status(0);
+    change(&db, COLLEAGUE, &format!("park {parked}")).expect_status(0);
 
     let promote = format!("promote {head} --with-followers --generation 1");
     let all = format!("{promote} --include-postponed --dry-run -o json");
@@ -368,13 +372,11 @@ async fn a_whole_problem_leaves_out_what_a_filter_would(db: TestDatabase) {
 
     let mut screen = crate::watch::open_screen(&db, &["--actor", ME]);
     screen.select_problem("Stuck streams");
-    screen.expect_screen("This leaves out 1");
-    screen.use_offer("d promote");
-    screen.confirm("INC-1");
 
-    screen.expect_number("Stuck streams", Some(1));
+    screen.wait_for("an offer to unpark, and none to promote", |screen| {
+        screen.contains("All can be unparked") && !screen.contains("d promote")
+    });
     screen.quit();
-    assert_eq!(count_queued(&db).await, 1);
 }
 
 #[suite::test]
@@ -392,9 +394,9 @@ async fn a_hold_covers_a_reservation(db: TestDatabase) {
     plan.run().expect_status(0);
     change(&db, ME, "dlq hold --all").expect_status(0);
 
-    let give_up = change(&db, ME, "dlq give-up --all").expect_status(0);
+    let give_up = change(&db, ME, "dlq give-up --status on-hold --dry-run").expect_status(0);
 
-    give_up.assert_stderr_contains("1 match that maria has reserved");
+    assert!(format!("{give_up:?}").contains("reserved for a replay by maria"));
 }
 
 #[suite::test(any_era)]
@@ -414,11 +416,11 @@ async fn a_stored_unhold_restores_a_decision_whoever_applies_it(db: TestDatabase
     let apply = format!("operation apply {}", plan.stdout.trim());
     change(&db, "tom", &apply).expect_status(0);
 
-    let give_up = change(&db, ME, "dlq give-up --all").expect_status(0);
+    let give_up = change(&db, ME, "dlq give-up --all").expect_status(6);
     give_up.assert_stderr_contains("maria has held until the next deploy");
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(S, EPlus))]
 async fn a_retry_time_that_an_unhold_keeps_is_still_respected(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox_without_stream()).await;
     change(
@@ -428,7 +430,7 @@ async fn a_retry_time_that_an_unhold_keeps_is_still_respected(db: TestDatabase) 
     )
     .expect_status(0);
     change(&db, "tom", "dlq hold --all").expect_status(0);
-    change(&db, ME, "dlq unhold --all").expect_status(0);
+    change(&db, ME, "dlq unhold --all --include-postponed").expect_status(0);
 
     let give_up = change(&db, ME, "dlq give-up --all").expect_status(0);
 
@@ -464,7 +466,8 @@ async fn a_stored_plan_skips_what_was_postponed_with_sql_since(db: TestDatabase)
 async fn a_stored_plan_skips_a_dead_letter_that_was_held_with_sql_since(db: TestDatabase) {
     for (verb, status) in [
         ("dlq give-up --all", 3),
-        ("dlq give-up --status pending", 0),
+        ("dlq give-up --status pending", 3),
+        ("dlq give-up --all --include-postponed", 0),
     ] {
         db.insert(DeadLetter::outbox_without_stream()).await;
         let id = db.insert(DeadLetter::outbox_without_stream()).await;
@@ -482,7 +485,7 @@ async fn a_stored_plan_skips_a_dead_letter_that_was_held_with_sql_since(db: Test
     }
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(S, EPlus))]
 async fn a_stored_plan_respects_a_later_decision_below_the_planners_own(db: TestDatabase) {
     let row = db.insert(Row::outbox().failed("timeout")).await;
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;

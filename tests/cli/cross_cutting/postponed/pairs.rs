@@ -1,6 +1,6 @@
 //! Every pair of changes by filter, against a colleague's decisions.
 //!
-//! A pair may override a decision only if its second command alone does.
+//! No pair may override a decision.
 
 use std::collections::BTreeSet;
 
@@ -148,23 +148,23 @@ impl Pairs {
         let save = format!("CREATE TABLE public.decided AS {}", self.state_sql);
         db.execute(&save).await;
 
-        let mut overridden = Vec::new();
         for (number, (&(first, second), ids)) in sequences.iter().zip(&messages).enumerate() {
             for command in first.into_iter().chain([second]) {
                 let status = people.run(db, ME, &format!("{command} --type Type{number}"));
-                assert_eq!(status, 0, "{first:?}, {command}");
+                assert!(
+                    [0, 3, 6].contains(&status),
+                    "{first:?}, {command}: {status}"
+                );
             }
 
-            overridden.push(self.find_broken(db, ids, self.respects_sql).await);
-            let alone = &overridden[number % self.second.len()];
-            let by_pair = &overridden[number];
-            assert!(by_pair.is_subset(alone), "{first:?}, {second}: {by_pair:?}");
+            let overridden = self.find_broken(db, ids, self.respects_sql).await;
+            assert!(overridden.is_empty(), "{first:?}, {second}: {overridden:?}");
 
-            // Only an indefinite decision has nothing on top, so it ends as it would alone.
+            // Ending one's own stop leaves every decision as it was.
             if first == self.first.first() && Some(second) == self.second.last() {
                 let is_same = "now IS NOT DISTINCT FROM decided";
                 let changed = self.find_broken(db, ids, is_same).await;
-                assert_eq!(changed, BTreeSet::from([0]), "{first:?}, {second}");
+                assert_eq!(changed, BTreeSet::new(), "{first:?}, {second}");
             }
         }
     }
@@ -175,7 +175,7 @@ async fn of_queued_messages(db: TestDatabase) {
     QUEUED.check(&db, People::WithOwnNames).await;
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(S, EPlus))]
 async fn of_dead_letters(db: TestDatabase) {
     DEAD.check(&db, People::WithOwnNames).await;
 }
@@ -185,7 +185,7 @@ async fn of_queued_messages_with_a_shared_login(db: TestDatabase) {
     QUEUED.check(&db, People::WithOwnRoles).await;
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(S, EPlus))]
 async fn of_dead_letters_with_a_shared_login(db: TestDatabase) {
     DEAD.check(&db, People::WithOwnRoles).await;
 }

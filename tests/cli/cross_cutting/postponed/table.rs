@@ -1,7 +1,7 @@
 //! Every change by filter, against every kind of postponement.
 //!
-//! Each line of a table is a command, and the messages that it must not select. It must select all
-//! others.
+//! Each line of a table is a command, and the messages that it must leave out or skip as postponed.
+//! It must select all others.
 
 use std::collections::BTreeMap;
 
@@ -43,8 +43,26 @@ enum Queued {
     PutOffWithSql,
 }
 
-const QUEUED_FOR_OTHERS: &[Queued] = &[
+const PARKED_BY_OTHERS: &[Queued] = &[
+    Queued::OwnParkOfOthersTimedPark,
+    Queued::OthersTimedParkAfterOwnPark,
+    Queued::OthersPark,
+    Queued::OthersTimedPark,
+    Queued::ParkedWithSql,
+];
+
+const PARKED_INDEFINITELY: &[Queued] = &[
+    Queued::OwnPark,
+    Queued::OwnParkOfScheduled,
+    Queued::OwnParkOfOthersTimedPark,
+    Queued::OthersPark,
+    Queued::ParkedWithSql,
+];
+
+const POSTPONED_ROWS: &[Queued] = &[
     Queued::Scheduled,
+    Queued::OwnPark,
+    Queued::OwnTimedPark,
     Queued::OwnParkOfScheduled,
     Queued::OwnParkOfOthersTimedPark,
     Queued::OthersTimedParkAfterOwnPark,
@@ -59,30 +77,33 @@ impl Case for Queued {
     const TABLE: &[(&str, &[Self])] = {
         use Queued::*;
         &[
-            ("retry FILTER", QUEUED_FOR_OTHERS),
+            ("retry FILTER", POSTPONED_ROWS),
             (
                 "promote FILTER --min-attempts 0 --generation 1",
-                QUEUED_FOR_OTHERS,
+                POSTPONED_ROWS,
             ),
-            ("park FILTER --until +1h", QUEUED_FOR_OTHERS),
-            ("retry FILTER --at +1h", QUEUED_FOR_OTHERS),
+            ("park FILTER --until +1h", POSTPONED_ROWS),
+            ("retry FILTER --at +1h", POSTPONED_ROWS),
             // A later time brings only an indefinite park forward.
-            ("park FILTER --until +30d", &[OthersPark, ParkedWithSql]),
-            ("retry FILTER --at +30d", &[OthersPark, ParkedWithSql]),
-            // These leave out only what needs no change.
+            ("park FILTER --until +30d", PARKED_INDEFINITELY),
+            ("retry FILTER --at +30d", PARKED_INDEFINITELY),
             (
                 "park FILTER",
-                &[
-                    OwnPark,
-                    OwnParkOfScheduled,
-                    OwnParkOfOthersTimedPark,
-                    OthersPark,
-                    ParkedWithSql,
-                ],
+                &[OwnPark, OwnParkOfScheduled, OwnParkOfOthersTimedPark],
             ),
             (
                 "unpark FILTER",
-                &[Due, BackingOff, Scheduled, OthersRetryTime, PutOffWithSql],
+                &[
+                    Due,
+                    BackingOff,
+                    Scheduled,
+                    OthersTimedParkAfterOwnPark,
+                    OthersPark,
+                    OthersTimedPark,
+                    OthersRetryTime,
+                    ParkedWithSql,
+                    PutOffWithSql,
+                ],
             ),
             ("retry FILTER --include-postponed", &[]),
             (
@@ -90,8 +111,9 @@ impl Case for Queued {
                 &[],
             ),
             ("park FILTER --until +1h --include-postponed", &[]),
-            ("retry IDS", &[]),
-            ("promote IDS --generation 1", &[]),
+            ("retry IDS", PARKED_BY_OTHERS),
+            ("retry IDS --include-postponed", &[]),
+            ("promote IDS --generation 1", PARKED_BY_OTHERS),
         ]
     };
 
@@ -146,7 +168,16 @@ enum Dead {
     Compensated,
 }
 
-const DEAD_FOR_OTHERS: &[Dead] = &[
+const STOPPED_BY_OTHERS: &[Dead] = &[
+    Dead::OthersHold,
+    Dead::OthersHoldUntilDeploy,
+    Dead::OthersPromotion,
+    Dead::HeldWithSql,
+];
+
+const POSTPONED_LETTERS: &[Dead] = &[
+    Dead::OwnHold,
+    Dead::OwnPromotion,
     Dead::OthersHold,
     Dead::OthersHoldUntilDeploy,
     Dead::OthersPromotion,
@@ -160,43 +191,19 @@ impl Case for Dead {
     const TABLE: &[(&str, &[Self])] = {
         use Dead::*;
         &[
-            ("dlq give-up FILTER", DEAD_FOR_OTHERS),
-            ("dlq retry-by-service FILTER", DEAD_FOR_OTHERS),
-            // A promotion waits for anyone's replay, and a hold stops even its holder's.
-            (
-                "replay FILTER",
-                &[
-                    OwnHold,
-                    OthersHold,
-                    OthersHoldUntilDeploy,
-                    OthersRetryTime,
-                    HeldWithSql,
-                    Imported,
-                    Compensated,
-                ],
-            ),
+            ("dlq give-up FILTER", POSTPONED_LETTERS),
+            ("dlq retry-by-service FILTER", POSTPONED_LETTERS),
+            ("replay FILTER", POSTPONED_LETTERS),
             (
                 "replay FILTER --include-postponed",
                 &[OwnHold, OthersHold, HeldWithSql, Imported, Compensated],
             ),
-            ("dlq hold FILTER --until-deploy", DEAD_FOR_OTHERS),
-            // These leave out only what needs no change.
             (
-                "dlq hold FILTER",
-                &[OwnHold, OthersHold, HeldWithSql, Imported, Compensated],
-            ),
-            (
-                "dlq unhold FILTER",
-                &[WillBeRetried, OthersEndedHold, OthersRetryTime],
-            ),
-            ("dlq give-up FILTER --include-postponed", &[]),
-            (
-                "dlq give-up FILTER --status needs-decision --status undecided",
+                "dlq hold FILTER --until-deploy",
                 &[
                     OwnHold,
                     OwnPromotion,
                     OthersHold,
-                    OthersHoldUntilDeploy,
                     OthersPromotion,
                     OthersRetryTime,
                     HeldWithSql,
@@ -204,11 +211,40 @@ impl Case for Dead {
                     Compensated,
                 ],
             ),
-            ("dlq give-up FILTER --status held --status pending", &[]),
-            ("replay FILTER --status held --status pending", &[]),
-            ("replay FILTER --override-disposition", &[]),
-            ("dlq give-up IDS", &[]),
-            ("replay IDS", &[]),
+            ("dlq hold FILTER", &[OwnHold]),
+            (
+                "dlq unhold FILTER",
+                &[
+                    WillBeRetried,
+                    OthersHold,
+                    OthersHoldUntilDeploy,
+                    OthersEndedHold,
+                    OthersPromotion,
+                    OthersRetryTime,
+                    HeldWithSql,
+                ],
+            ),
+            ("dlq give-up FILTER --include-postponed", &[]),
+            (
+                "dlq give-up FILTER --status needs-decision --status undecided",
+                POSTPONED_LETTERS,
+            ),
+            (
+                "dlq give-up FILTER --status held --status pending",
+                POSTPONED_LETTERS,
+            ),
+            (
+                "replay FILTER --status held --status pending",
+                POSTPONED_LETTERS,
+            ),
+            ("replay FILTER --override-disposition", POSTPONED_LETTERS),
+            (
+                "replay FILTER --status on-hold --status undecided",
+                STOPPED_BY_OTHERS,
+            ),
+            ("dlq give-up IDS", STOPPED_BY_OTHERS),
+            ("replay IDS", STOPPED_BY_OTHERS),
+            ("replay IDS --include-postponed", &[]),
         ]
     };
 
@@ -280,7 +316,7 @@ async fn check_table<C: Case>(db: &TestDatabase) {
         let selected: Vec<Uuid> = db
             .scalar(&format!(
                 "SELECT array_agg(message_id) FROM whizbang_operator.items
-                 WHERE operation_id = '{operation}'"
+                 WHERE operation_id = '{operation}' AND code IS DISTINCT FROM 'postponed'"
             ))
             .await;
         let is_left_out = |case: &C| !selected.contains(&messages[case]);
@@ -297,7 +333,7 @@ async fn of_queued_messages(db: TestDatabase) {
     check_table::<Queued>(&db).await;
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(S, EPlus))]
 async fn of_dead_letters(db: TestDatabase) {
     check_table::<Dead>(&db).await;
 }

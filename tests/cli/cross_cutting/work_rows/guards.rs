@@ -16,7 +16,7 @@ use crate::support::worker::Worker;
 const VERBS: [&[&str]; 5] = [
     &["promote", "--generation", "g"],
     &["park", "--accept-deletion"],
-    &["unpark", "--reset-attempts"],
+    &["unpark", "--reset-attempts", "--include-postponed"],
     &["retry", "--reset-attempts"],
     &["release"],
 ];
@@ -105,10 +105,17 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
     };
 
     let verbs: [&[&str]; 4] = [
-        &["unpark", "--reset-attempts"],
-        &["retry", "--reset-attempts"],
+        &["unpark", "--reset-attempts", "--include-postponed"],
+        &["retry", "--reset-attempts", "--include-postponed"],
         &["release"],
-        &["promote", "--generation", "g", "--let-service-recover"],
+        &[
+            "promote",
+            "--generation",
+            "g",
+            "--let-service-recover",
+            "--include-postponed",
+            "--allow-lossy",
+        ],
     ];
 
     for verb in verbs {
@@ -133,7 +140,7 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
                 .await,
         );
         assert_eq!(
-            item_codes(&run_change(&db, 6, &["retry", &id])),
+            item_codes(&run_change(&db, 6, &["retry", &id, "--include-postponed"])),
             [json!("at-most-once")],
             "{table:?}"
         );
@@ -148,18 +155,26 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
     for row in [row(), leased] {
         let id = text(db.insert(row).await);
         assert_eq!(
-            item_codes(&run_change(&db, 6, &["park", &id, "--until", "+2h"])),
+            item_codes(&run_change(
+                &db,
+                6,
+                &["park", &id, "--until", "+2h", "--include-postponed"]
+            )),
             [json!("at-most-once")]
         );
     }
 
     let id = text(db.insert(row()).await);
-    run_change(&db, 0, &["promote", &id, "--generation", "g"]);
+    run_change(
+        &db,
+        0,
+        &["promote", &id, "--generation", "g", "--include-postponed"],
+    );
     let at_least_once = text(
         db.insert(Row::outbox().occurrence_of(schedule, 0).parked())
             .await,
     );
-    run_change(&db, 0, &["retry", &at_least_once]);
+    run_change(&db, 0, &["retry", &at_least_once, "--include-postponed"]);
 }
 
 #[suite::test(any_era(B, C, D, S, EPlus))]

@@ -18,7 +18,7 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
     };
 
     let steps: [&[&str]; 4] = [
-        &["unpark"],
+        &["unpark", "--include-postponed"],
         &["retry"],
         &["retry", "--at", "+6h"],
         &["release"],

@@ -51,7 +51,14 @@ async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDat
     let mut screens = Screens::new();
     for row in [Row::outbox as fn() -> Row, Row::perspective_event] {
         let [first, second] = insert_stream(&db, || row().parked(), row).await;
-        let promote = ["promote", &first, &second, "--generation", "g"];
+        let promote = [
+            "promote",
+            &first,
+            &second,
+            "--generation",
+            "g",
+            "--include-postponed",
+        ];
 
         let dry_run = run_change(&db, 0, &[&promote[..], &["--dry-run"]].concat());
         screens.add_part(&dry_run, "messages", messages(&dry_run).join("\n"));
@@ -81,7 +88,15 @@ async fn a_row_that_is_refused_still_keeps_the_others_waiting(db: TestDatabase) 
     ))
     .await;
 
-    let output = run_change(&db, 3, &["promote", &first, &second, "--generation", "g"]);
+    let promote = [
+        "promote",
+        &first,
+        &second,
+        "--generation",
+        "g",
+        "--include-postponed",
+    ];
+    let output = run_change(&db, 3, &promote);
 
     assert_eq!(item_codes(&output), [json!(null), json!("leased")]);
     assert!(messages(&output)[0].contains(&second), "{output:?}");
@@ -95,7 +110,7 @@ async fn rows_that_are_let_go_together_do_not_block_each_other(db: TestDatabase)
         for verb in ["unpark", "retry", "release"] {
             let head = || match verb {
                 "release" => table.row().leased_by(gone, "5m"),
-                _ => table.row().parked(),
+                _ => table.row(),
             };
             let row = if table == WorkTable::Outbox {
                 Row::outbox
@@ -103,6 +118,9 @@ async fn rows_that_are_let_go_together_do_not_block_each_other(db: TestDatabase)
                 Row::perspective_event
             };
             let ids = insert_stream(&db, head, row).await;
+            if verb != "release" {
+                run_change(&db, 0, &["park", &ids[0], &ids[1], "--accept-deletion"]);
+            }
 
             let output = run_change(&db, 0, &[verb, &ids[0], &ids[1]]);
             assert_eq!(warnings(&output), ["[]", "[]"], "{verb} {table:?}");

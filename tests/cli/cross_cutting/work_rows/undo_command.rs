@@ -55,14 +55,19 @@ async fn the_result_has_the_previous_schedule_and_cap_and_can_be_undone(db: Test
     let cases: [(&[&str], Row, Value, bool); 4] = [
         (&["park"], Row::outbox(), Value::Null, false),
         (
-            &["unpark"],
+            &["unpark", "--include-postponed"],
             Row::outbox().parked(),
             json!("infinity"),
             false,
         ),
-        (&["retry"], Row::outbox().parked(), json!("infinity"), false),
         (
-            &["retry", "--reset-attempts"],
+            &["retry", "--include-postponed"],
+            Row::outbox().parked(),
+            json!("infinity"),
+            false,
+        ),
+        (
+            &["retry", "--reset-attempts", "--include-postponed"],
             Row::inbox().attempts(10).parked(),
             json!("infinity"),
             true,
@@ -90,8 +95,10 @@ async fn the_result_has_the_previous_schedule_and_cap_and_can_be_undone(db: Test
 #[suite::test(any_era(B, C, D, S, EPlus))]
 async fn the_undo_command_names_the_service(db: TestDatabase) {
     let ids = [
-        db.insert(Row::outbox().parked()).await,
-        db.insert(Row::outbox().parked()).await,
+        db.insert(Row::outbox().failed("boom").scheduled_in("5m"))
+            .await,
+        db.insert(Row::outbox().failed("boom").scheduled_in("5m"))
+            .await,
     ]
     .map(text);
     let output = run_change(

@@ -33,7 +33,7 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
 
         let verbs: [&[&str]; 4] = [
             &["park", "--accept-deletion"],
-            &["unpark"],
+            &["unpark", "--include-postponed"],
             &["retry"],
             &["promote", "--generation", "g"],
         ];
@@ -41,7 +41,7 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
         for verb in verbs {
             // A readable row is changed even if it is in the same stream as the unreadable one.
             let mut good = table.row().stream(stream).at("-8m");
-            if verb == ["unpark"] {
+            if verb[0] == "unpark" {
                 good = good.parked();
             }
             let good = db.insert(good).await;
@@ -80,8 +80,13 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     let verbs: [&[&str]; 6] = [
         &["dlq", "hold"],
         &["dlq", "hold", "--until-deploy"],
-        &["dlq", "unhold"],
-        &["dlq", "retry-by-service"],
+        &["dlq", "unhold", "--allow-unknown-order", "--allow-lossy"],
+        &[
+            "dlq",
+            "retry-by-service",
+            "--allow-unknown-order",
+            "--allow-lossy",
+        ],
         &["replay", "--allow-out-of-order"],
         &["dlq", "give-up"],
     ];
@@ -102,7 +107,7 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     .await;
 
     for verb in verbs {
-        let status = if verb == ["dlq", "unhold"] { 2 } else { 0 };
+        let status = if verb[1] == "unhold" { 2 } else { 0 };
         let good = db
             .insert(DeadLetter::outbox().stream(stream).status(status))
             .await;
@@ -251,7 +256,12 @@ async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
                 .column("dead_lettered_at", at);
             let letter = text(db.insert(letter.column("next_recovery_at", at)).await);
             run_change(&db, 0, &["dlq", "hold", &letter]);
-            run_change(&db, 0, &["dlq", "unhold", &letter]);
+            let overrides = ["--allow-unknown-order", "--allow-lossy"];
+            run_change(
+                &db,
+                0,
+                &[&["dlq", "unhold", &letter][..], &overrides].concat(),
+            );
             run_change(&db, 0, &["replay", &letter, "--allow-out-of-order"]);
         }
     }

@@ -77,10 +77,10 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let mut wakeups = Wakeups::listen(&db, &[owner, other]).await;
 
     let verbs: [&[&str]; 4] = [
-        &["retry"],
-        &["unpark"],
+        &["retry", "--include-postponed"],
+        &["unpark", "--include-postponed"],
         &["release"],
-        &["promote", "--generation", "g"],
+        &["promote", "--generation", "g", "--include-postponed"],
     ];
 
     for table in WorkTable::ALL {

@@ -11,8 +11,10 @@ use crate::support::services::add_billing_service;
 #[suite::test(any_era)]
 async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     let mut screens = Screens::new();
-    let by_operator = db.insert(DeadLetter::outbox()).await;
-    let by_service = db.insert(DeadLetter::outbox().given_up()).await;
+    let by_operator = db.insert(DeadLetter::outbox_without_stream()).await;
+    let by_service = db
+        .insert(DeadLetter::outbox_without_stream().given_up())
+        .await;
     run(&db, &["give-up", &by_operator.to_string()]).expect_status(0);
     assert_eq!(fetch_status_and_disposition(&db, by_operator).await, (4, 3));
 
@@ -20,12 +22,14 @@ async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     for verb in ["hold", "unhold", "retry-by-service"] {
         for id in [by_operator, by_service] {
             let before = fetch_status_and_disposition(&db, id).await;
-            let output = run(&db, &[verb, &id.to_string()]).expect_status(6);
+            let id_text = id.to_string();
+            let args = [verb, &id_text, "--allow-lossy"];
+            let output = run(&db, &args).expect_status(6);
             output.assert_stdout_contains("--override-disposition");
             screens.add(&output);
             assert_eq!(fetch_status_and_disposition(&db, id).await, before);
 
-            run(&db, &[verb, &id.to_string(), "--override-disposition"]).expect_status(0);
+            run(&db, &[&args[..], &["--override-disposition"]].concat()).expect_status(0);
             run(&db, &["give-up", &id.to_string()]).expect_status(0);
             db.execute(&format!(
                 "UPDATE wh_dead_letters SET operator_disposition = {} \

@@ -15,7 +15,7 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
     let schedule = Uuid::now_v7();
     for place in ["envelope", "metadata"] {
         let occurrence = json!({"scheduleId": schedule, "deliveryGuarantee": 1});
-        let row = DeadLetter::outbox()
+        let row = DeadLetter::outbox_without_stream()
             .needs_decision()
             .column("operator_disposition", 3);
         let row = if place == "envelope" {
@@ -36,8 +36,11 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
                 ("--override-disposition", "at-most-once"),
                 ("--break-at-most-once", "given-up"),
             ] {
-                let output =
-                    run(&db, &[verb, &[&id, flag, "-o", "json"]].concat()).expect_status(6);
+                let output = run(
+                    &db,
+                    &[verb, &[&id, flag, "--allow-lossy", "-o", "json"]].concat(),
+                )
+                .expect_status(6);
                 assert_eq!(output.json()["data"][0]["code"], code, "{verb:?} {flag}");
             }
         }
@@ -49,6 +52,7 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
                 &id,
                 "--override-disposition",
                 "--break-at-most-once",
+                "--allow-lossy",
             ],
         )
         .expect_status(0);
@@ -98,7 +102,14 @@ async fn one_change_revives_only_the_newest_dead_letter_of_a_message() {
 
         run(
             &db,
-            &[verb, &ids[0], &ids[1], &ids[2], "--override-disposition"],
+            &[
+                verb,
+                &ids[0],
+                &ids[1],
+                &ids[2],
+                "--override-disposition",
+                "--allow-unknown-order",
+            ],
         )
         .expect_status(3);
 
@@ -189,8 +200,21 @@ async fn an_earlier_recovery_does_not_prevent_a_handover(db: TestDatabase) {
     db.insert(dead("-90min").given_up()).await;
 
     let last = db.insert(dead("-1h").needs_decision()).await.to_string();
-    run(&db, &["unhold", &last]).expect_status(0);
-    run(&db, &["retry-by-service", &last]).expect_status(0);
+    run(
+        &db,
+        &["unhold", &last, "--allow-unknown-order", "--allow-lossy"],
+    )
+    .expect_status(0);
+    run(
+        &db,
+        &[
+            "retry-by-service",
+            &last,
+            "--allow-unknown-order",
+            "--allow-lossy",
+        ],
+    )
+    .expect_status(0);
 }
 
 #[suite::test(any_era(B, C, D, S, EPlus))]
@@ -227,7 +251,15 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
 
         // Only in a shared table is it the other service's only copy. Elsewhere, a warning suffices.
         let status = if db.era() == Era::B { 6 } else { 0 };
-        let give_up = ["give-up", &id, "--schema", "orders_svc", "-o", "json"];
+        let give_up = [
+            "give-up",
+            &id,
+            "--include-postponed",
+            "--schema",
+            "orders_svc",
+            "-o",
+            "json",
+        ];
         let output = run(&db, &give_up).expect_status(status);
         output.assert_stdout_contains("billing_svc");
     }
@@ -237,6 +269,15 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
 async fn handing_over_a_dead_letter_of_unknown_owner_needs_assume_own(db: TestDatabase) {
     let instance = db.insert(Row::gone_instance()).await;
     for verb in HANDOVERS {
+        let verb = &[
+            verb,
+            &[
+                "--include-postponed",
+                "--allow-unknown-order",
+                "--allow-lossy",
+            ],
+        ]
+        .concat()[..];
         let held = || DeadLetter::inbox().on_hold();
 
         // With only one service in the database, the owner is never in doubt.

@@ -5,7 +5,7 @@ use sqlx::{Connection, Executor};
 use uuid::Uuid;
 
 use super::{count_audit_records, dlq, fetch_status_and_disposition, is_due, run};
-use crate::support::command::{Output, Whizbang};
+use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -53,13 +53,18 @@ async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: Test
         (if stays { 2 } else { 0 }, 0)
     );
     screens.add(&output);
+
+    // If it was given up, the hold is what hands it to a damaging retry.
+    let given_up = DeadLetter::outbox_without_stream().given_up();
+    let id = db.insert(given_up).await.to_string();
+    let hold = ["hold", &id, "--until-deploy", "--override-disposition"];
+    let output = run(&db, &hold).expect_status(if stays { 0 } else { 6 });
     assert_eq!(
         output
-            .stderr
+            .stdout
             .contains(&format!("`whizbang replay {id} --reason '..'`")),
         !stays,
-        "{}",
-        output.stderr
+        "{output:?}"
     );
 }
 
@@ -136,56 +141,30 @@ async fn a_locked_dead_letter_is_a_conflict(db: TestDatabase) {
 }
 
 #[suite::test(each_era)]
-async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D, Era::S]);
-    let message = Uuid::now_v7();
-    let other = db
-        .insert(DeadLetter::inbox().source(message).at("-2h"))
-        .await;
-    let newest = db
-        .insert(DeadLetter::inbox().source(message).at("-1h"))
-        .await
-        .to_string();
+async fn no_older_dead_letter_brings_a_stopped_message_back(db: TestDatabase) {
+    for (verb, stopped) in [("hold", (2, 2)), ("give-up", (4, 3))] {
+        // A deploy or campaign may release a held dead letter (status 2), and a recovery in
+        // progress (status 1) may still finish.
+        for status in [0, 2, 1] {
+            if status == 1 && db.era() >= Era::E {
+                // In these eras, the service itself holds the older dead letter.
+                continue;
+            }
 
-    for verb in ["hold", "give-up"] {
-        let output = run(&db, &[verb, &newest, "-o", "json"]).expect_status(0);
-        assert_only_warning_is_about(&output, other);
-        screens.add_field(&output, "/data/0/warnings");
-    }
+            let message = Uuid::now_v7();
+            let letter = |at| DeadLetter::inbox().source(message).at(at);
+            let older = db.insert(letter("-2h").status(status)).await;
+            let newest = db.insert(letter("-1h")).await.to_string();
 
-    let output = run(&db, &["give-up", &other.to_string(), "-o", "json"]).expect_status(0);
-    assert_eq!(output.json()["data"][0]["warnings"], json!([]));
+            let output = run(&db, &[verb, &newest, "-o", "json"]).expect_status(0);
+            assert_eq!(output.json()["data"][0]["warnings"], json!([]));
+            assert_eq!(
+                fetch_status_and_disposition(&db, older).await,
+                stopped,
+                "{verb} {status}"
+            );
 
-    // A deploy or campaign may release a held dead letter (status 2), and a recovery in progress
-    // (status 1) may still finish.
-    for status in [2, 1] {
-        if status == 1 && db.era() >= Era::E {
-            // In these eras, the service itself holds the older dead letter.
-            continue;
+            run(&db, &["unhold", &older.to_string(), "--allow-lossy"]).expect_status(6);
         }
-
-        let message = Uuid::now_v7();
-        let other = db
-            .insert(DeadLetter::inbox().source(message).at("-2h").status(status))
-            .await;
-        let newest = db
-            .insert(DeadLetter::inbox().source(message).at("-1h"))
-            .await
-            .to_string();
-        let output = run(&db, &["hold", &newest, "-o", "json"]).expect_status(0);
-        assert_only_warning_is_about(&output, other);
-        screens.add_field(&output, "/data/0/warnings");
-
-        run(&db, &["unhold", &other.to_string()]).expect_status(6);
     }
-}
-
-#[track_caller]
-fn assert_only_warning_is_about(output: &Output, id: Uuid) {
-    let warnings: Vec<String> =
-        serde_json::from_value(output.json()["data"][0]["warnings"].clone()).unwrap();
-    assert!(
-        warnings.len() == 1 && warnings[0].contains(&id.to_string()),
-        "{warnings:?}"
-    );
 }

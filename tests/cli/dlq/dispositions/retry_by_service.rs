@@ -13,7 +13,7 @@ use crate::support::row::Row;
 #[suite::test(any_era)]
 async fn retry_by_service_notifies_the_live_instances(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
-    let id = db.insert(DeadLetter::outbox().on_hold()).await;
+    let id = db.insert(DeadLetter::outbox().needs_decision()).await;
 
     let mut listener = PgListener::connect(&db.url()).await.unwrap();
     listener
@@ -21,7 +21,16 @@ async fn retry_by_service_notifies_the_live_instances(db: TestDatabase) {
         .await
         .unwrap();
 
-    run(&db, &["retry-by-service", &id.to_string()]).expect_status(0);
+    run(
+        &db,
+        &[
+            "retry-by-service",
+            &id.to_string(),
+            "--allow-unknown-order",
+            "--allow-lossy",
+        ],
+    )
+    .expect_status(0);
 
     let notification = tokio::time::timeout(Duration::from_secs(10), listener.recv())
         .await
@@ -43,6 +52,7 @@ async fn retry_by_service_at_a_time_leaves_it_until_then(db: TestDatabase) {
             &id.to_string(),
             "--at",
             "2126-01-01T00:00:00Z",
+            "--allow-unknown-order",
         ],
     )
     .expect_status(0);
@@ -72,6 +82,8 @@ async fn retry_by_service_uses_the_server_clock(db: TestDatabase) {
         &id,
         "--at",
         "+2h",
+        "--allow-unknown-order",
+        "--allow-lossy",
         "--yes",
         "--reason",
         "r",

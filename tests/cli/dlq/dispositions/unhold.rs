@@ -9,18 +9,28 @@ use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 
 #[suite::test(each_era)]
-async fn unhold_warns_of_a_lossy_recovery_and_offers_replay(db: TestDatabase) {
+async fn unhold_refuses_a_hazardous_retry_and_offers_replay(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::S]);
     let id = db.insert(DeadLetter::outbox().reason(2)).await;
     let id_text = id.to_string();
     run(&db, &["unhold", &id_text]).expect_status(6);
     run(&db, &["hold", &id_text]).expect_status(0);
 
-    let output = run(&db, &["unhold", &id_text]).expect_status(0);
+    let refused = run(&db, &["unhold", &id_text]).expect_status(6);
+    assert_eq!(fetch_status_and_disposition(&db, id).await, (2, 2));
+    screens.add(&refused);
+
+    let mut args = vec!["unhold", &id_text, "--allow-unknown-order"];
+    if db.era() < Era::E {
+        refused.assert_stdout_contains(&format!("whizbang replay {id}"));
+        run(&db, &args).expect_status(6);
+        args.push("--allow-lossy");
+    }
+
+    let output = run(&db, &args).expect_status(0);
     assert_eq!(fetch_status_and_disposition(&db, id).await, (0, 0));
     assert!(is_due(&db, id).await);
     screens.add(&output);
-    output.assert_stderr_contains(&format!("whizbang replay {id}"));
 }
 
 #[suite::test(quick, any_era)]
@@ -31,8 +41,8 @@ async fn unhold_brings_back_the_recovery_time_from_before_the_hold(db: TestDatab
     let id_text = id.to_string();
 
     run(&db, &["hold", &id_text]).expect_status(0);
-    run(&db, &["hold", &id_text, "--until-deploy"]).expect_status(0);
-    run(&db, &["unhold", &id_text]).expect_status(0);
+    run(&db, &["hold", &id_text, "--until-deploy", "--allow-lossy"]).expect_status(0);
+    run(&db, &["unhold", &id_text, "--allow-lossy"]).expect_status(0);
 
     let same: bool = db
         .scalar("SELECT next_recovery_at = '2126-01-01T00:00:00Z' FROM wh_dead_letters")
@@ -56,7 +66,7 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
         run(&db, &["hold", &id.to_string()]).expect_status(0);
 
         if change_since_hold.is_empty() {
-            run(&db, &["unhold", &id.to_string()]).expect_status(0);
+            run(&db, &["unhold", &id.to_string(), "--allow-lossy"]).expect_status(0);
         } else {
             db.execute(&format!(
                 "UPDATE wh_dead_letters SET {change_since_hold} WHERE dead_letter_id = '{id}'"
@@ -66,7 +76,7 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
 
         db.execute(&format!("SELECT mark_dead_letter_holding('{id}')"))
             .await;
-        let output = run(&db, &["unhold", &id.to_string()]).expect_status(0);
+        let output = run(&db, &["unhold", &id.to_string(), "--allow-lossy"]).expect_status(0);
         assert!(
             !output.stdout.contains("2126-01-01"),
             "{change_since_hold}: {}",
@@ -89,7 +99,11 @@ async fn a_summary_says_that_the_service_retries_what_needed_a_decision(db: Test
     run(&db, &["hold", "--all"]).expect_status(0);
 
     for flags in [&["--dry-run"][..], &["--chunk", "10"]] {
-        let output = run(&db, &[&["unhold", "--all"], flags].concat()).expect_status(0);
+        let output = run(
+            &db,
+            &[&["unhold", "--all", "--allow-lossy"], flags].concat(),
+        )
+        .expect_status(0);
         let headline = output.stdout.lines().next().unwrap();
         screens.add_part(&output, "headline", headline);
     }
@@ -145,6 +159,7 @@ async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
             "unhold",
             &id,
             "--assume-own",
+            "--allow-lossy",
             "--dry-run",
             "--schema",
             schema,

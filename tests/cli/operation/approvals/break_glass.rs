@@ -28,7 +28,8 @@ async fn a_skipped_approval_is_recorded_permanently() {
 
     assert_eq!((guarded.count_held().await, broken().await), (3, 1));
 
-    for action in ["unhold", "hold"] {
+    let overrides = ["--allow-unknown-order", "--allow-lossy"];
+    for (action, flags) in [("unhold", &overrides[..]), ("hold", &[])] {
         guarded
             .db
             .execute(&format!(
@@ -37,11 +38,9 @@ async fn a_skipped_approval_is_recorded_permanently() {
             ))
             .await;
 
+        let change = ["dlq", action, "--type", "Dual.*", "--yes", "--break-glass"];
         guarded
-            .run(
-                &guarded.maria,
-                &["dlq", action, "--type", "Dual.*", "--yes", "--break-glass"],
-            )
+            .run(&guarded.maria, &[&change[..], flags].concat())
             .expect_status(0);
     }
 

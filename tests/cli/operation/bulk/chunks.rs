@@ -99,6 +99,7 @@ async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
         "+1h",
         "--assume-own",
         "--allow-out-of-order",
+        "--allow-lossy",
         "--all",
         "--yes",
         "--expect",
@@ -274,30 +275,33 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
         .await
     };
 
-    let decisions: [(&[&str], &str); 5] = [
+    let hand_over = "--assume-own --allow-unknown-order --allow-lossy";
+    let decisions = [
         (
-            &["hold"],
+            "hold".to_owned(),
             "recovery_status = 2 AND operator_disposition = 2",
         ),
-        (&["unhold", "--assume-own"], "recovery_status = 0"),
         (
-            &["retry-by-service", "--at", "+1h", "--assume-own"],
+            format!("unhold --include-postponed {hand_over}"),
+            "recovery_status = 0",
+        ),
+        (
+            format!("retry-by-service --at +1h {hand_over}"),
             "next_recovery_at > now() + interval '50 minutes'",
         ),
-        (&["give-up", "--include-postponed"], "recovery_status = 4"),
         (
-            &[
-                "hold",
-                "--until-deploy",
-                "--override-disposition",
-                "--assume-own",
-            ],
+            "give-up --include-postponed".to_owned(),
+            "recovery_status = 4",
+        ),
+        (
+            format!("hold --until-deploy --override-disposition {hand_over}"),
             "recovery_status = 2 AND operator_disposition = 0",
         ),
     ];
 
     for (nth, (verb, after)) in decisions.into_iter().enumerate() {
-        let args = [&["dlq"], verb, &["--type", "Bulk.*"]].concat();
+        let line = format!("dlq {verb} --type Bulk.*");
+        let args = Vec::from_iter(line.split(' '));
         change_command(&db, &[&args[..], &["--dry-run"]].concat())
             .run()
             .expect_status(0);

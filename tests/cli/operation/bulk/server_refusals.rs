@@ -64,8 +64,20 @@ async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: Test
 
     let decisions: [&[&str]; 4] = [
         &["hold"],
-        &["unhold", "--assume-own"],
-        &["retry-by-service", "--at", "+1h", "--assume-own"],
+        &[
+            "unhold",
+            "--assume-own",
+            "--allow-unknown-order",
+            "--allow-lossy",
+        ],
+        &[
+            "retry-by-service",
+            "--at",
+            "+1h",
+            "--assume-own",
+            "--allow-unknown-order",
+            "--allow-lossy",
+        ],
         &["give-up"],
     ];
 

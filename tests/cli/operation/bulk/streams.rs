@@ -168,6 +168,7 @@ async fn nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way(db: Tes
 
         let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
         change_command(&db, &["operation", "undo", &operation, "--yes"])
+            .args(["--allow-unknown-order"])
             .run()
             .expect_status(0);
     }
@@ -187,7 +188,8 @@ async fn nothing_behind_a_head_runs_while_its_promote_is_undone(db: TestDatabase
     let done = change_command(&db, &args).run().expect_status(0);
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
 
-    let (undone, claimed) = claimed_during(&db, &["operation", "undo", &operation], "").await;
+    let undo = ["operation", "undo", &operation, "--allow-unknown-order"];
+    let (undone, claimed) = claimed_during(&db, &undo, "").await;
     assert_eq!(totals(&undone), [4, 4, 0, 0, 0]);
 
     // The restored head is scheduled for a retry again, so it still blocks its followers.

@@ -73,9 +73,10 @@ pub const FIRST: Recorded = Recorded {
     plan: KeptPlan {
         id: "01a29af1-dfe2-74ff-8c57-45d5f6a6254a",
         status: 3,
-        totals: [5, 3, 0, 2, 0],
-        codes: &[None, Some("not-found")],
-        in_outbox: 3,
+        // One of its dead letters was held after the plan was stored.
+        totals: [5, 2, 1, 2, 0],
+        codes: &[None, Some("not-found"), Some("postponed")],
+        in_outbox: 2,
     },
     rows: (2130, 39),
     reversals: &[

@@ -216,7 +216,10 @@ async fn the_service_may_retry_a_stream_that_died_in_its_order(db: TestDatabase)
     db.execute("UPDATE wh_dead_letters SET next_recovery_at = now() + interval '1 hour'")
         .await;
 
-    let retry = format!("dlq retry-by-service --stream {}", messages[0].stream);
+    let retry = format!(
+        "dlq retry-by-service --stream {} --allow-unknown-order",
+        messages[0].stream
+    );
     let retried = run_change(&db, &retry).expect_status(0);
 
     assert_eq!(retried.json()["summary"]["done"], 3);

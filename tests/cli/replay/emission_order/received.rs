@@ -93,7 +93,8 @@ async fn a_stored_event_returns_ahead_of_the_unstored_ones(db: TestDatabase) {
     run_change(&db, &format!("promote {} {}", events[0].id, events[1].id)).expect_status(0);
     db.insert(events[2].inbox_row().at("-1m")).await;
 
-    run_change(&db, &format!("replay --stream {}", events[0].stream)).expect_status(0);
+    let replay = format!("replay --stream {} --status promoted", events[0].stream);
+    run_change(&db, &replay).expect_status(0);
 
     let queue: Vec<Uuid> = db
         .scalar("SELECT array_agg(message_id ORDER BY received_at, message_id) FROM wh_inbox_state")

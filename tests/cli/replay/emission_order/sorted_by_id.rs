@@ -70,7 +70,7 @@ async fn received_events_get_the_warning_if_they_will_be_stored_out_of_order(db:
             let events = receive(&db, ids).await;
             run_change(&db, &format!("promote {}{followers}", events[0].id)).expect_status(0);
 
-            screens.add(&run(&db, "replay --all --yes"));
+            screens.add(&run(&db, "replay --status promoted --yes"));
 
             service.work().await;
             assert_eq!(numbers(&events, &service.ran), ids);
@@ -86,7 +86,10 @@ async fn the_warning_does_not_advise_the_rate_that_was_given(db: TestDatabase) {
 
     let mut screens = Screens::new();
     for (rate, is_advised) in [("2/s", true), ("1/s", false)] {
-        let preview = run(&db, &format!("replay --all --rate {rate} --dry-run"));
+        let preview = run(
+            &db,
+            &format!("replay --status promoted --rate {rate} --dry-run"),
+        );
         let text = format!("{}{}", preview.stdout, preview.stderr);
         assert_eq!(text.contains("`--rate 1/s`"), is_advised, "{text}");
         screens.add(&preview);

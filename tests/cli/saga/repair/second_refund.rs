@@ -73,7 +73,7 @@ async fn a_colleague_without_the_sagas_configuration_can_release_none_of_its_mes
     assert_eq!(db.checksum_wh_tables().await, before);
 
     screens.add_field(&run_change(&db, &["unpark", &parked]), "/data/0/message");
-    run_change(&db, &["unpark", &unrelated]).expect_status(0);
+    run_change(&db, &["unpark", &unrelated, "--include-postponed"]).expect_status(0);
 }
 
 #[suite::test]
@@ -84,7 +84,7 @@ async fn a_parked_message_is_connected_with_an_ended_saga_by_its_payload() {
     let retrying = db.insert(retrying).await;
 
     let retry = |message: Uuid| {
-        let line = format!("retry {message} --reason r --yes -o json");
+        let line = format!("retry {message} --include-postponed --reason r --yes -o json");
         let program = Whizbang::new(&db).config(&path_config());
         program.args(line.split(' ')).run()
     };

@@ -108,6 +108,9 @@ impl Board {
             (DialogContent::Job(id, _), KeyCode::Esc) => return self.dismiss_job(*id),
             (DialogContent::Job(id, Some(form)), KeyCode::Enter) if is_deliberate => {
                 match form.submit() {
+                    Some(answers) if form.form.is_preliminary => {
+                        return self.resume_preview(*id, answers, form.overrides());
+                    }
                     Some(answers) => return self.confirm_job(*id, answers, form.overrides()),
                     None => None,
                 }

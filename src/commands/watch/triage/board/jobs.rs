@@ -198,6 +198,19 @@ impl Board {
         Some(BoardEffect::Answer(id, answers))
     }
 
+    /// Answers a preliminary question, and keeps the dialog open for the rest of the preview.
+    pub(super) fn resume_preview(
+        &mut self,
+        id: JobId,
+        answers: FormAnswers,
+        overrides: &[&str],
+    ) -> Option<BoardEffect> {
+        let job = self.job_mut(id)?;
+        job.command = job.command_with(overrides);
+        self.open_dialog(DialogContent::Job(id, None));
+        Some(BoardEffect::Answer(id, answers))
+    }
+
     pub(super) fn apply_job_event(&mut self, id: JobId, event: JobEvent) -> Option<BoardEffect> {
         let job = self.job_mut(id)?;
         match event {

@@ -44,7 +44,7 @@ pub async fn fetch(context: &mut Context<'_>, selection: &Selection) -> Selectio
     facts
 }
 
-/// Previews the keys that leave out what others have postponed again, with only the other items.
+/// Previews the keys that leave out what is postponed again, with only the other items.
 async fn preview_without_spared(
     context: &mut Context<'_>,
     selection: &Selection,
@@ -60,7 +60,7 @@ async fn preview_without_spared(
     let mut of_rest = SelectionFacts::default();
     add_facts(context, &rest, &mut of_rest).await?;
 
-    let note = format!("This leaves out {left_out} that others have postponed.");
+    let note = format!("This leaves out {left_out} that someone has postponed.");
     for (key, preview) in of_rest.previews {
         let preview = match preview {
             KeyPreview::Works(_) => KeyPreview::WorksOnSome(rest.count(), note.clone()),

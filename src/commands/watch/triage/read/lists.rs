@@ -128,6 +128,7 @@ async fn find_spared(
     let spared = SparedPostponements {
         effect: Some(ChangeEffect::Override),
         operator: context.operator()?,
+        spares_own: true,
     };
     let find = async |tx: &mut ReadTx<'_>| bulk::find_spared(tx, &ids, &spared).await;
     Ok(context.store.read(find).await?.into_keys().collect())

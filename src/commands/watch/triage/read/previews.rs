@@ -32,6 +32,7 @@ use crate::domain::invariant::{RepairPolicy, ViolationRemedy};
 use crate::domain::objection::ObjectionCode;
 use crate::domain::saga::SagaStatus;
 use crate::domain::saga::repair::NextRepairStep;
+use crate::domain::stop::Releaser;
 use crate::error::{ExitStatus, Result};
 use crate::flags::time::FutureTime;
 use crate::invocation::CommandId;
@@ -64,6 +65,7 @@ pub async fn for_messages(
     let author = NoteAuthor::with_reason(context)?;
     let promote = PromoteVerb::new(author, PromoteOptions::default(), guards());
     let park = ParkVerb::new(
+        context.operator()?,
         FutureTime::none(),
         retention,
         ResetFlag::default(),
@@ -71,7 +73,7 @@ pub async fn for_messages(
     );
 
     let unpark = UnparkVerb::new(
-        context.operator()?,
+        Releaser::own(context.operator()?),
         AttemptLimitArgs::default(),
         retention,
         guards(),
@@ -129,7 +131,9 @@ async fn preview_key(
 ) -> Result<KeyPreviews> {
     let ids: Vec<Uuid> = ids.take(MAX_PREVIEWED).collect();
 
-    let guards = ConfiguredGuards::new(&context.settings);
+    let mut guards = ConfiguredGuards::new(&context.settings, context.reader());
+    // The key's dialog asks about other people's stops.
+    guards.stops.includes_others = true;
     let mut previews = KeyPreviews::new();
     for (key, verb) in verbs {
         let read = async |tx: &mut ReadTx<'_>| {

@@ -20,6 +20,7 @@ fn replay_form() -> ConsentForm {
             option("all 2", &["--allow-unknown-order"]),
         ],
         database_to_type: Some("shop".to_owned()),
+        ..ConsentForm::default()
     }
 }
 

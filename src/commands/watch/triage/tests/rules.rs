@@ -275,7 +275,7 @@ fn an_override_is_never_chosen_for_the_operator() {
             takes_risk: true,
             overrides: vec!["--allow-unknown-order"],
         }],
-        database_to_type: None,
+        ..ConsentForm::default()
     };
     tester.job(job, JobEvent::Question(form));
 

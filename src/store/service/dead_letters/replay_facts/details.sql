@@ -15,9 +15,10 @@ SELECT
     CASE WHEN has_saved_row(d) THEN (d.envelope ->> 'is_event')::boolean END AS saved_is_event,
     was_tried(d) AS was_tried,
     was_closed_without_running(d) AS was_discarded,
-    postponement_as_json(d) AS postponement,
-    CASE WHEN is_held_indefinitely(d) AND NOT is_promoted(d)
-         THEN (SELECT hold.covered FROM last_decision_on(d) AS hold) END AS covered,
+    (SELECT jsonb_agg(to_jsonb(found))
+     FROM letter_postponement_of(d) AS top
+     CROSS JOIN LATERAL letter_postponements_of(d, top) AS found
+     WHERE top.kind NOT IN ('imported', 'reserved')) AS postponements,
     edited_copy_of(d) AS edited_copy,
 
     -- The keys that describe a schedule, from all copies of the metadata.

@@ -117,7 +117,7 @@ last_decision_on($letter) :=
     ORDER BY decision.position DESC
     LIMIT 1;
 
--- Returns `$top`, which is the result of letter_postponement_of, with its role, and the postponement that it covers.
+-- Returns `$top`, which is the result of letter_postponement_of, with its role, and the postponements that it covers.
 letter_postponements_of($letter, $top) :=
     SELECT layer.*
     FROM (SELECT) AS one_row
@@ -135,20 +135,31 @@ letter_postponements_of($letter, $top) :=
                $top.reason, $top.decided_at, $top.until
         UNION ALL
         SELECT false, covered.*
-        FROM jsonb_to_record(recorded.covered)
+        FROM jsonb_to_recordset(recorded.covered)
             AS covered (kind text, actor text, role text, reason text, decided_at text, until timestamptz)
-        WHERE $top.kind = 'held' AND recorded.covered IS NOT NULL
+        WHERE $top.kind IN ('held', 'held-until-deploy', 'promoted') AND covered.until > now()
     ) AS layer;
 
--- Returns a row if a change must leave out a dead letter, because someone other than $actor has postponed it in one of
--- the ways of $spared_kinds. A release ends only the last postponement. Unless `$is_selected`, nothing is looked up.
+-- Returns a row if a change must leave out a dead letter, because someone has postponed it. Unless `$is_selected`, nothing
+-- is looked up.
 spared_postponement_of($letter, $top, $is_selected) :=
-    SELECT found.kind, postponer_name(found, note_author($actor::text)) AS actor, found.reason
+    SELECT found.kind, postponer_name(found, note_author($actor::text)) AS actor,
+           is_own(found, note_author($actor), $role::text) AS is_own
     FROM letter_postponements_of($letter, $top) AS found
-    WHERE $is_selected AND $top.kind = ANY ($spared_kinds::text[]) AND found.kind = ANY ($spared_kinds)
-      AND NOT is_own(found, note_author($actor), $role::text) AND (found.is_top OR NOT $is_release::boolean)
+    WHERE $is_selected AND $top.kind = ANY ($spared_kinds::text[]) AND is_spared(found, note_author($actor))
     ORDER BY found.is_top DESC
     LIMIT 1;
+
+-- Whether a change leaves a postponement alone. The parameters are those of `SparedPostponements`.
+is_spared($postponement, $name) :=
+    $postponement.kind = ANY ($spared_kinds::text[])
+    AND ($spares_own::boolean AND $postponement.kind <> 'rescheduled' OR NOT is_own($postponement, $name, $role::text));
+
+-- Whether $actor has already postponed a dead letter in this way.
+has_own_postponement($letter, $top, $kind) :=
+    (SELECT true FROM letter_postponements_of($letter, $top) AS found
+     WHERE $top.kind IS NOT NULL AND found.kind = $kind AND is_own(found, note_author($actor::text), $role::text)
+     LIMIT 1) IS TRUE;
 
 -- Whether a postponement is the operator's own, as in `Operator::has_made`. A null role matches any.
 is_own($postponement, $name, $required_role) :=
@@ -195,6 +206,3 @@ first_pause_end_of($row, $service_name) :=
     SELECT min(c.until)
     FROM (SELECT * FROM schedule_changes AS c WHERE c.message_id = $row.message_id AND c.service = $service_name OFFSET 0) AS c
     WHERE wh_table_name(c.source_table) = $row.source_table AND c.kind = 'paused' AND c.until > now() - pause_memory();
-
--- An aggregate that returns the value of a group's rows if they all have the same, or else null.
-shared_value($value) := CASE WHEN min($value) = max($value) AND count($value) = count(*) THEN min($value) END;

@@ -556,6 +556,12 @@ pub fn format_missing_grants<'a>(
     merged.iter().map(|grant| grant.to_sql(&role)).collect()
 }
 
+/// Returns the statement that lets a role read these tables, whose names are qualified.
+pub fn format_select_grant(tables: &[String], role: &str) -> String {
+    let (tables, role) = (tables.join(", "), quote_identifier(role));
+    format!("GRANT SELECT ON {tables} TO {role}")
+}
+
 struct GrantStatement<'a> {
     privileges: Vec<&'static str>,
     kind: &'static str,

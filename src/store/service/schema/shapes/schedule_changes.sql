@@ -1,6 +1,7 @@
 -- The changes of the audit log to the schedule of each message in each table. `kind` is null unless a change can have
 -- postponed the message. Broker dead letters return to the inbox.
-SELECT i.message_id, o.service, place.source_table, o.operation_id, o.actor, o.database_role AS role, o.reason,
+SELECT i.message_id, o.service, place.source_table, o.operation_id, i.ordinal AS item_ordinal,
+       o.actor, o.database_role AS role, o.reason,
        CASE
            WHEN o.action = 'retry' THEN 'rescheduled'
            WHEN o.action <> 'park' THEN NULL
@@ -14,7 +15,10 @@ SELECT i.message_id, o.service, place.source_table, o.operation_id, o.actor, o.d
        was.scheduled_for AS scheduled_before,
        row_number() OVER newest_first AS recency,
        -- A change stands until a later one brings the row forward, or moves it away or back. Extending it doesn't end it.
-       (schedule_after(i) <= min(coalesce(schedule_after(i), '-infinity')) OVER newest_first) IS TRUE AS is_standing,
+       -- An unpark that leaves the row waiting for someone else lists the parks that it has ended.
+       (schedule_after(i) <= min(coalesce(schedule_after(i), '-infinity')) OVER newest_first) IS TRUE
+           AND (jsonb_agg(i.after -> 'ended_parks') FILTER (WHERE o.action = 'unpark') OVER newest_first
+                @> jsonb_build_array(jsonb_build_array(o.operation_id))) IS NOT TRUE AS is_standing,
        -- The time that the application had set before our first change (facts §18.8).
        last_value(CASE WHEN i.source_table = 'outbox' AND NOT has_failed(was) THEN nullif(was.scheduled_for, 'infinity') END)
            OVER (newest_first ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING) AS application_schedule,

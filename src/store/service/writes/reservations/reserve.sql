@@ -1,5 +1,5 @@
--- Saves the state of dead letters in their members, and returns their new notes. Skips those that are held
--- indefinitely, given up, recovered or recovering. The range is for the planner, as in unreserve.sql.
+-- Saves the state of dead letters in their members, and returns their new notes. Skips those that are given up, recovered
+-- or recovering, and people's holds, which a reservation would hide. The range is for the planner, as in unreserve.sql.
 UPDATE whizbang_operator.members AS m
 SET reserved = jsonb_build_object(
     'recovery_status', d.recovery_status, 'operator_disposition', d.operator_disposition, 'next_recovery_at', d.next_recovery_at,
@@ -10,7 +10,7 @@ FROM (
     WHERE d.dead_letter_id = ANY ($locked_dead_letters)
       AND d.recovered_at IS NULL AND has_status(d, 'pending', 'held')
       AND has_disposition(d, 'none', 'retry-now', 'hold-indefinitely')
-      AND NOT is_held_indefinitely(d)
+      AND NOT is_held_indefinitely(d) AND NOT is_held_until_deploy(d)
 ) AS d
 WHERE m.operation_id = $operation AND m.ordinal = ANY ($ordinals) AND m.ordinal BETWEEN $first_ordinal AND $last_ordinal
   AND m.id = d.dead_letter_id
