@@ -56,7 +56,7 @@ impl ParkArgs {
         let until = FutureTime::new("--until", self.until, work_rows::RETRY_NOW_HINT)?;
         let guards = self.guards.with_table(self.selection.table());
         let verb = ParkVerb::new(
-            context.operator()?,
+            self.selection.postponed.to_releaser(context)?,
             until,
             self.retention,
             self.reset,

@@ -135,7 +135,10 @@ pub struct ScheduleRecord {
     pub scheduled_for_before: Option<Instant>,
     pub at_cap_before: bool,
     pub at_most_once: bool,
-    /// The parks that an unpark has ended, if someone else's keeps the row waiting.
+    /// The end of a park, if someone else's lasts longer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub parked_until: Option<Instant>,
+    /// The parks that the change has ended, if someone else's keeps the row waiting.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ended_parks: Vec<Uuid>,
 }

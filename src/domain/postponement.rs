@@ -168,6 +168,8 @@ pub enum ChangeEffect {
     Override,
     /// It lets a work row run at this time, which may be sooner.
     RunAt(TimeBound),
+    /// The same, but someone else's park stays, so that it needn't be spared.
+    ParkUntil(TimeBound),
     /// It holds a dead letter until the next deploy, which is less than any other hold does.
     HoldUntilDeploy,
     Replay,

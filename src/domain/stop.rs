@@ -114,7 +114,7 @@ impl StopRule {
     }
 }
 
-/// Whoever runs `unpark` or `dlq unhold`. A message can have several people's stops.
+/// Whoever runs `unpark`, `dlq unhold` or `park --until`. A message can have several people's stops.
 #[derive(Clone, Debug)]
 pub struct Releaser {
     pub operator: Operator,
@@ -127,6 +127,13 @@ impl Releaser {
             operator,
             includes_others: false,
         }
+    }
+
+    /// Whether a postponement is someone else's park, which a shorter one doesn't replace.
+    pub fn keeps_park(&self, postponement: &Postponement, session_role: &str) -> bool {
+        postponement.kind == PostponementKind::Parked
+            && !self.includes_others
+            && !self.operator.has_made(postponement, session_role)
     }
 
     /// Returns whether the release ends each of a message's postponements, of which the last one

@@ -88,14 +88,20 @@ impl ListLayout {
 
     /// Several ids to a line are columns, unless that line is the whole list.
     fn first_line_with_columns(&self) -> Option<u64> {
-        self.first_wide_line
-            .filter(|_| self.plain_line_count > 1 || self.has_headings)
+        if self.plain_line_count > 1 || self.has_headings {
+            self.first_wide_line
+        } else {
+            None
+        }
     }
 
     /// Among plain ids, the text beside an id is a remark such as "not this one", and not a cell.
     fn first_line_with_remark(&self) -> Option<u64> {
-        self.first_report_row
-            .filter(|_| self.plain_line_count > 0 && !self.has_headings)
+        if self.plain_line_count > 0 && !self.has_headings {
+            self.first_report_row
+        } else {
+            None
+        }
     }
 }
 

@@ -378,7 +378,10 @@ fn identify_saga_message<'i, V: Verb>(
     item: &'i PlannedItem<V::Facts>,
 ) -> Option<MessageIdentity<'i>> {
     let message = verb.makes_runnable(item)?;
-    identify_message(item, message.source).filter(|_| message.release != Release::Hastened)
+    if message.release == Release::Hastened {
+        return None;
+    }
+    identify_message(item, message.source)
 }
 
 /// Projections are exempt, because they only reflect past events and must catch up.

@@ -272,7 +272,9 @@ fn find_overtaken_letter(item: &ItemOutcome) -> Option<(&ItemTarget, Uuid)> {
 }
 
 fn preview_stream(target: &ItemTarget) -> Option<NextStep> {
-    let replay = command!("replay --stream {} --dry-run", target.stream_id?);
+    // The earlier dead letter may be a promoted one, which a filter has to name.
+    let stream = target.stream_id?;
+    let replay = command!("replay --stream {stream} --status undecided,promoted --dry-run");
     Some(NextStep::new(
         &replay,
         "preview a replay of the whole stream",

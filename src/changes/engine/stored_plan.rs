@@ -40,7 +40,11 @@ impl StoredPlan {
         let effect = match action {
             Park => {
                 let until = parse_options::<ParkOptions>(parameters)?.into_future_time()?;
-                until.to_bound().map(ChangeEffect::RunAt)
+                if operation.selection[INCLUDES_OTHERS] == true {
+                    until.to_bound().map(ChangeEffect::RunAt)
+                } else {
+                    until.to_bound().map(ChangeEffect::ParkUntil)
+                }
             }
             Retry => {
                 let at = parse_options::<RetryOptions>(parameters)?.into_future_time()?;

@@ -109,13 +109,7 @@ fn work_row_verb(
             let until = parse_options::<ParkOptions>(parameters)?.into_future_time()?;
             let reset = ResetFlag::from_recorded(parameters);
             let guards = WorkRowGuardArgs::from_recorded(parameters)?;
-            Box::new(ParkVerb::new(
-                releaser.operator,
-                until,
-                retention,
-                reset,
-                guards,
-            ))
+            Box::new(ParkVerb::new(releaser, until, retention, reset, guards))
         }
         ChangeAction::Unpark => {
             let attempt_limit = parse_options(parameters)?;

@@ -13,6 +13,7 @@ use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::{self, SelectedItems, Verb};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::filter::{MessageFilter, WorkFilter};
+use crate::domain::stop::Releaser;
 use crate::error::Result;
 use crate::flags::reason::ChangeArgs;
 use crate::flags::time::FutureTime;
@@ -50,7 +51,7 @@ impl StreamParkArgs {
         };
 
         let verb = ParkVerb::new(
-            context.operator()?,
+            Releaser::own(context.operator()?),
             FutureTime::none(),
             self.retention,
             self.reset,

@@ -184,22 +184,25 @@ impl DeadLetterQueues {
             Some(RequeueTime::AtRandom) => false,
             Some(RequeueTime::Never) if requeue == RequeueTime::Never => true,
             Some(RequeueTime::Never) => {
-                let replay = command!("replay --stream {}", letter.queue.stream_id);
+                let replay = command!("replay {} {dead_letter_id}", nearest.dead_letter_id);
                 let advice =
                     format!("The service has no retries left for that one, so use {replay}.");
                 return Some(overtaking_objection(nearest, &advice).with_plural(
-                    "The service won't requeue their earlier messages. Use `replay --stream`.",
+                    "The service won't requeue their earlier messages. Use `replay` instead.",
                 ));
             }
         };
         if !is_requeued_first {
             let is_staggered = requeue == RequeueTime::AtRandom && nearest.failed_before(letter);
-            let replay = command!("replay --stream {}", letter.queue.stream_id);
+            let replay = command!("replay {} {dead_letter_id}", nearest.dead_letter_id);
             let remedy = if is_staggered {
                 "Pass `--stagger 0s`.".to_owned()
             } else if letter.queue.table == WorkTable::Inbox {
                 // A replay may have to leave received messages to the service too.
-                format!("Wait until it has, and then use {replay}.")
+                format!(
+                    "Wait until it has, and then use {}.",
+                    command!("replay {dead_letter_id}")
+                )
             } else {
                 format!("Use {replay}.")
             };
@@ -208,7 +211,7 @@ impl DeadLetterQueues {
             let about_many = if is_staggered {
                 "The service may requeue them before earlier messages. Pass `--stagger 0s`."
             } else {
-                "The service may requeue them before earlier messages. Use `replay --stream`."
+                "The service may requeue them before earlier messages. Use `replay` instead."
             };
             return Some(overtaking_objection(nearest, &advice).with_plural(about_many));
         }

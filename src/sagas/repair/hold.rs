@@ -26,6 +26,7 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::postponement::{Postponement, PostponementKind};
 use crate::domain::saga::repair::SagaRepair;
 use crate::domain::saga::{Saga, SagaDefinition, SagaMessageMatch};
+use crate::domain::stop::Releaser;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
@@ -376,7 +377,7 @@ async fn hold_rows(
             accept_deletion: true,
         };
         let park = ParkVerb::new(
-            context.operator()?,
+            Releaser::own(context.operator()?),
             FutureTime::none(),
             retention,
             ResetFlag::default(),

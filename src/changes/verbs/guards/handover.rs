@@ -15,6 +15,7 @@ use crate::domain::change::PlannedItem;
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::postponement::INCLUDE_POSTPONED;
 use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step, policy_for};
 use crate::domain::replay::choice::{
     DeadLetterCandidate, DeadLetterConflict, conflict, is_unrecovered, needs_service_to_requeue,
@@ -447,7 +448,10 @@ fn describe_consequences(
     loss: Option<Warning>,
 ) -> Vec<Warning> {
     let letter = &resolved.letter;
-    let mut warnings = Vec::from_iter(loss.filter(|_| step.is_retry()));
+    let mut warnings = Vec::new();
+    if step.is_retry() {
+        warnings.extend(loss);
+    }
 
     // People read this among the effects.
     let about_many = if step.is_retry() {
@@ -458,7 +462,7 @@ fn describe_consequences(
     warnings.push(Warning::new(step.describe(letter.failure_reason), about_many).minor());
 
     if rules.follows_message && resolved.was_parked {
-        let unpark = command!("unpark {}", letter.source_id);
+        let unpark = command!("unpark {} {INCLUDE_POSTPONED}", letter.source_id);
         warnings.push(Warning::new(
             format!(
                 "It will still be parked when it is requeued, and will block the messages behind \

@@ -12,6 +12,7 @@ use crate::domain::change::{ChangeAction, PlannedItem};
 use crate::domain::dead_letter::NextRecovery;
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::postponement::PostponementKind;
 use crate::domain::replay::late_types::LateTypes;
 use crate::domain::replay::order::LaterRan;
 use crate::domain::status::Disposition;
@@ -54,7 +55,7 @@ async fn find_ended_parks(
             continue;
         };
 
-        if history.is_park_entangled(row, operation) {
+        if history.is_park_entangled(row, operation, tx.now()) {
             let unpark = suggest_command("unpark", row.message_id, None);
             let message =
                 format!("Someone else has parked it too. To end only your own park, run {unpark}.");
@@ -88,16 +89,21 @@ async fn find_ended_holds(
             continue;
         };
         facts.ended_postponement = last.remove(&id);
+        let is_held = facts
+            .ended_postponement
+            .as_ref()
+            .is_some_and(|it| it.kind == PostponementKind::Held);
 
         if let [objection] = &mut item.objections[..]
             && objection.code == ObjectionCode::MovedOn
-            && with_second_stop.contains(&id)
+            && (is_held || with_second_stop.contains(&id))
         {
             let unhold = command!("dlq unhold {id}");
-            let message =
-                format!("It has been held again since. To end only your own hold, run {unhold}.");
+            let message = format!(
+                "It has changed since, and is on hold. To end only your own hold, run {unhold}."
+            );
             let many =
-                "They have been held again since, so use `dlq unhold` to end your own holds.";
+                "They have changed since, and are on hold. Use `dlq unhold` to end your own holds.";
             *objection = Objection::new(ObjectionCode::MovedOn, message).with_plural(many);
         }
     }

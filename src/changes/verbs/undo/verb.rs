@@ -351,8 +351,10 @@ impl Verb for UndoVerb {
     }
 
     fn makes_runnable<'i>(&self, item: &'i PlannedItem<UndoItem>) -> Option<RunnableMessage<'i>> {
-        let can_be_undone = item.objections.iter().all(|known| known.flag.is_some());
-        revived_message(item.facts.as_ref()?, self.settings).filter(|_| can_be_undone)
+        if item.objections.iter().any(|it| it.flag.is_none()) {
+            return None;
+        }
+        revived_message(item.facts.as_ref()?, self.settings)
     }
 
     fn ended_postponements(&self, item: &PlannedItem<UndoItem>) -> Vec<Postponement> {

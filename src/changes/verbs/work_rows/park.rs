@@ -1,4 +1,6 @@
 //! The rules of `park`, which pauses work rows in their queue.
+//!
+//! A park never shortens someone else's. It is recorded beside it, so that each outlasts the other.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -14,7 +16,8 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
-use crate::domain::postponement::{ChangeEffect, Operator, PostponementKind};
+use crate::domain::postponement::{ChangeEffect, Postponement, PostponementKind};
+use crate::domain::stop::Releaser;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -56,7 +59,7 @@ overrides! {
 pub type ParkVerb = WorkRowVerb<ParkRule>;
 
 pub struct ParkRule {
-    operator: Operator,
+    releaser: Releaser,
     until: FutureTime,
     retention: RetentionFlag,
     reset: ResetFlag,
@@ -65,14 +68,14 @@ pub struct ParkRule {
 
 impl ParkVerb {
     pub fn new(
-        operator: Operator,
+        releaser: Releaser,
         until: FutureTime,
         retention: RetentionFlag,
         reset: ResetFlag,
         guards: work_rows::WorkRowGuardArgs,
     ) -> Self {
         let rule = ParkRule {
-            operator,
+            releaser,
             until,
             retention,
             reset,
@@ -106,8 +109,11 @@ impl WorkRowRule for ParkRule {
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         match self.until.to_bound() {
-            // Parking until a time changes the schedule of a parked row too.
-            Some(until) => selected.sparing_postponed(ChangeEffect::RunAt(until)),
+            // A breaker would add a pause to a parked row at every run.
+            Some(until) if self.renews_pauses => {
+                selected.sparing_postponed(ChangeEffect::RunAt(until))
+            }
+            Some(until) => selected.sparing_postponed(ChangeEffect::ParkUntil(until)),
             None => selected.without_no_ops([NoOp::Parked]),
         }
     }
@@ -124,7 +130,10 @@ impl WorkRowRule for ParkRule {
         let until = self.until.at().unwrap_or(Instant::Infinity);
         let retention = retention::fetch_inbox_retention(tx, planned).await?;
 
-        let is_already_parked = |row: &WorkRow| row.is_parked() && until == Instant::Infinity;
+        let role = &tx.capabilities().session_role.clone();
+        let is_own_park = |it: &Postponement| {
+            it.kind == PostponementKind::Parked && self.releaser.operator.has_made(it, role)
+        };
         let waiting = work_rows::rows(planned).filter(|row| row.scheduled_for >= Some(until));
         let waiting = Vec::from_iter(waiting.map(|row| row.message_id));
         let history = ScheduleHistory::fetch(tx, &waiting).await?;
@@ -139,14 +148,32 @@ impl WorkRowRule for ParkRule {
                 .iter()
                 .filter(|(it, _)| it.kind == PostponementKind::Scheduled)
                 .fold(until, |until, (it, _)| until.max(it.until));
-            facts.new_schedule = Some(until);
+
+            let longer_park = postponements
+                .iter()
+                .map(|(it, _)| it)
+                .filter(|it| it.until > until && self.releaser.keeps_park(it, role))
+                .max_by_key(|it| it.until);
+            facts.new_schedule = Some(longer_park.map_or(until, |it| it.until));
+            if longer_park.is_some() {
+                let replaced = postponements
+                    .iter()
+                    .filter(|(it, _)| is_own_park(it) && it.until > until);
+                facts.parked_until = Some(until);
+                facts.ended_parks = replaced.filter_map(|(_, operation)| *operation).collect();
+            }
+            let is_already_parked = facts.new_schedule == facts.row.scheduled_for
+                && (until == Instant::Infinity || longer_park.is_some());
             let PlannedRow { row, batch, .. } = &*facts;
 
             let is_stolen = item
                 .objections
                 .iter()
                 .any(|objection| objection.code == ObjectionCode::Leased);
-            item.effects.push(describe_wait(row, until, is_stolen));
+            item.effects.push(match longer_park {
+                Some(park) => describe_longer_park(park, until),
+                None => describe_wait(row, until, is_stolen),
+            });
             if is_stolen {
                 item.warnings.push(Warning::general(CANT_STOP_WORKER));
             }
@@ -156,13 +183,11 @@ impl WorkRowRule for ParkRule {
             item.warnings.extend(warnings);
 
             // A second park changes nothing about the row, so it has none of the first one's risks.
-            if is_already_parked(row) {
-                let role = &tx.capabilities().session_role;
-                if postponements.iter().any(|(it, _)| {
-                    it.kind == PostponementKind::Parked
-                        && it.until == until
-                        && self.operator.has_made(it, role)
-                }) {
+            if is_already_parked {
+                if postponements
+                    .iter()
+                    .any(|(it, _)| is_own_park(it) && it.until == until)
+                {
                     item.objections.push(Objection::new(
                         ObjectionCode::Parked,
                         "You have already parked it.",
@@ -230,6 +255,14 @@ impl WorkRowRule for ParkRule {
         }
         Ok(outcomes)
     }
+}
+
+fn describe_longer_park(park: &Postponement, until: Instant) -> Effect {
+    let (decision, until) = (park.describe_decision(), until.date_and_time());
+    Effect::new(
+        format!("It stays {decision}. If that ends first, your park keeps it until {until}."),
+        format!("They stay {decision}. If that ends first, your park keeps them until {until}."),
+    )
 }
 
 /// Says what a park achieves. It stops neither a projection nor a worker that holds the row.

@@ -33,10 +33,12 @@ use crate::invocation::suggest::command;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::operator::images;
 use crate::store::service::dead_letters;
+use crate::store::service::work_rows::parks::ScheduleHistory;
 use crate::store::service::writes::dispositions::{self, LetterState, OperatorDecision};
 use crate::store::service::writes::linked;
 use crate::store::service::writes::progress::{self, CollectiveProgress};
 use crate::store::service::writes::promotion::{self, RowToMove};
+use crate::store::service::writes::schedules;
 use crate::store::service::writes::wakeups;
 use crate::store::{AuditedTx, ReadTx};
 
@@ -170,7 +172,13 @@ impl PromoteRule {
 
     /// Adds the objections and warnings that depend only on the row and the options.
     fn check_row(&self, item: &mut PlannedItem<PlannedRow>, recovery: RecoveryRules) {
-        let Some(PlannedRow { row, batch, .. }) = &item.facts else {
+        let Some(PlannedRow {
+            row,
+            batch,
+            new_schedule,
+            ..
+        }) = &item.facts
+        else {
             return;
         };
         let left_to_service = self.options.fate == PromotedFate::Service;
@@ -234,7 +242,7 @@ impl PromoteRule {
         }
 
         if left_to_service && recovery.follows_message {
-            if row.scheduled_for == Some(Instant::Infinity) {
+            if *new_schedule == Some(Instant::Infinity) {
                 item.warnings.push(Warning::new(
                     "It is parked, and will stay parked when the service requeues it.",
                     "They are parked, and will stay parked when the service requeues them.",
@@ -251,20 +259,32 @@ impl PromoteRule {
         &self,
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
-        rows: &[(i32, &WorkRow)],
+        rows: &[(i32, &PlannedRow)],
         moved: &mut MoveResults,
     ) -> Result<()> {
         let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
-        let ids: Vec<Uuid> = rows.iter().map(|(_, row)| row.message_id).collect();
+        let ids: Vec<Uuid> = rows.iter().map(|(_, facts)| facts.row.message_id).collect();
         let to_move: Vec<RowToMove<'_>> = rows
             .iter()
-            .map(|&(_, row)| RowToMove {
+            .map(|(_, PlannedRow { row, .. })| RowToMove {
                 row,
                 dead_letter_id: Uuid::now_v7(),
                 failure_reason: self.failure_reason(row).as_i32(),
             })
             .collect();
         images::save_work_rows(tx, table, &ordinals, &ids).await?;
+
+        let mut unparked = rows.to_vec();
+        unparked.retain(|(_, facts)| facts.new_schedule != facts.row.own_schedule());
+        if !unparked.is_empty() {
+            let values = unparked.iter().map(|(_, facts)| {
+                (
+                    facts.row.message_id,
+                    json!({"scheduled_for": facts.new_schedule}),
+                )
+            });
+            schedules::reschedule(tx, table, values).await?;
+        }
 
         for other in linked::snapshot(tx, &ids).await? {
             if let Some(message) = message_id_of(&other) {
@@ -273,7 +293,7 @@ impl PromoteRule {
         }
         let events = rows
             .iter()
-            .filter_map(|(_, row)| progress::collective_event(row));
+            .filter_map(|(_, facts)| progress::collective_event(&facts.row));
         moved.progress.read(tx, events).await?;
 
         let refused = promotion::move_rows(tx, table, &to_move, self.generation()).await?;
@@ -443,11 +463,23 @@ impl WorkRowRule for PromoteRule {
             .collect();
         let missing_events = promotion::find_missing_events(tx, &events).await?;
 
+        let now = tx.now();
+        let waiting = work_rows::rows(planned).filter(|row| row.scheduled_for > Some(now));
+        let history =
+            ScheduleHistory::fetch(tx, &Vec::from_iter(waiting.map(|row| row.message_id))).await?;
+
         let recovery = tx.capabilities().recovery_rules();
         for item in planned {
-            let Some(PlannedRow { row, .. }) = &item.facts else {
+            let Some(PlannedRow {
+                row, new_schedule, ..
+            }) = &mut item.facts
+            else {
                 continue;
             };
+            // The promotion ends our parks, so the service's recovery must not bring them back.
+            if recovery.follows_message && history.in_effect(row).is_some() {
+                *new_schedule = history.schedule_before_parks(row);
+            }
             let unreplayable = unreplayable_reason(row, &missing_events);
             self.check_row(item, recovery);
             if let Some(reason) = unreplayable {
@@ -520,10 +552,7 @@ impl WorkRowRule for PromoteRule {
 
         let mut moved = MoveResults::default();
         for table in WorkTable::ALL {
-            let rows: Vec<(i32, &WorkRow)> = work_rows::rows_in_table(items, table)
-                .into_iter()
-                .map(|(ordinal, facts)| (ordinal, &facts.row))
-                .collect();
+            let rows = work_rows::rows_in_table(items, table);
             if !rows.is_empty() {
                 self.move_table(tx, table, &rows, &mut moved).await?;
             }

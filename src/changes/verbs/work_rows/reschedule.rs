@@ -94,6 +94,7 @@ impl ScheduleChange {
             scheduled_for_before: row.scheduled_for,
             at_cap_before: row.is_at_cap(DEFAULT_MAX_ATTEMPTS),
             at_most_once: row.at_most_once_schedule.is_some(),
+            parked_until: facts.parked_until,
             ended_parks: facts.ended_parks.clone(),
         })
     }

@@ -121,6 +121,8 @@ pub struct PlannedRow {
     /// like any other follower, and the audit log saves it as one.
     pub was_set_aside: bool,
     pub ended_postponements: Vec<Postponement>,
+    /// The end of a new park, if someone else's keeps the row waiting for longer.
+    pub parked_until: Option<Instant>,
     /// The parks that end although the row keeps waiting, by their operations.
     pub ended_parks: Vec<Uuid>,
 }
@@ -245,6 +247,7 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             is_renewed: false,
             was_set_aside: row.has_aside_mark(),
             ended_postponements: Vec::new(),
+            parked_until: None,
             ended_parks: Vec::new(),
             row: row.brought_back(),
         };

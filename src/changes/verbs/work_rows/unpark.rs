@@ -61,13 +61,17 @@ impl UnparkRule {
         let layers = postponements.iter().zip(operations).zip(is_ended);
         let (ended, remaining): (Vec<_>, Vec<_>) = layers.partition(|(_, is_ended)| *is_ended);
 
-        let remains = |operation| remaining.iter().any(|((_, it), _)| *it == Some(operation));
-        let mut scheduled_for = history.schedule_without(row, |park| !remains(park.operation_id));
-        let mut parks = remaining.iter().map(|((it, _), _)| it);
-        let other_park = parks.find(|it| it.kind.is_park() && Some(it.until) == scheduled_for);
-        if other_park.is_none() && scheduled_for == Some(Instant::Infinity) {
-            scheduled_for = Some(now);
-        }
+        let before_parks = match history.schedule_before_parks(row) {
+            // It was parked with SQL, or the service's recovery has brought it back parked.
+            Some(Instant::Infinity) => history.application_schedule(row).max(Some(now)),
+            schedule => schedule,
+        };
+        let remaining = remaining.iter().map(|((it, _), _)| it);
+        let other_park = remaining
+            .rev()
+            .filter(|it| it.kind.is_park() && Some(it.until) >= before_parks)
+            .max_by_key(|it| it.until);
+        let scheduled_for = other_park.map(|it| it.until).or(before_parks);
 
         let effect = match (other_park, scheduled_for) {
             (Some(park), _) => {

@@ -243,10 +243,14 @@ impl SparedPostponements {
     /// Binds the parameters of `spared_row.sql`.
     pub(super) fn bind_for_rows(&self, tx: &ReadTx<'_>, statement: Statement) -> Statement {
         let runs_at = match &self.effect {
-            Some(ChangeEffect::RunAt(time)) => time.resolve(tx.now()),
+            Some(ChangeEffect::RunAt(time) | ChangeEffect::ParkUntil(time)) => {
+                time.resolve(tx.now())
+            }
             _ => tx.now(),
         };
+        let joins_parks = matches!(self.effect, Some(ChangeEffect::ParkUntil(_)));
         self.bind(tx, statement)
+            .param("joins_parks", joins_parks)
             .param("runs_at", runs_at)
             .param("service", tx.service())
     }

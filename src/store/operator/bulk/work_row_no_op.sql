@@ -15,7 +15,7 @@ CASE
         SELECT true
         FROM recorded_items AS i
         JOIN recorded_operations AS o ON o.operation_id = i.operation_id
-        WHERE i.message_id = p.message_id AND o.action = 'park' AND keeps_schedule(p.scheduled_for, schedule_after(i))
+        WHERE i.message_id = p.message_id AND o.action = 'park' AND keeps_schedule(p.scheduled_for, wait_end_of(i))
         LIMIT 1
     ) IS NULL) THEN 'not-parked'
 END

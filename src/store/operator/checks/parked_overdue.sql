@@ -1,12 +1,12 @@
 -- Rows that we parked, that have been due for at least a minute, and that nothing has claimed or rescheduled. A claim
 -- may take up to a minute. Parks that ended more than 30 days ago aren't read, because a job makes very many.
 WITH parked AS (
-    SELECT DISTINCT i.source_table, i.message_id, schedule_after(i) AS until
+    SELECT DISTINCT i.source_table, i.message_id, wait_end_of(i) AS until
     FROM whizbang_operator.operations AS o
     JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id
     WHERE o.service = $service AND o.action = 'park' AND o.parameters ->> 'until' <> 'infinity'
       AND park_end_of(o) > now() - interval '30 days'
-      AND i.result = 'done' AND schedule_after(i) < now() - interval '1 minute'
+      AND i.result = 'done' AND wait_end_of(i) < now() - interval '1 minute'
 ), overdue AS (
     SELECT p.message_id, p.until
     FROM parked AS p

@@ -1,5 +1,6 @@
 //! Reads from the audit log who parked or rescheduled a row, and what its schedule was before.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use sqlx::FromRow;
@@ -39,9 +40,9 @@ pub struct RecordedSchedule {
     #[sqlx(try_from = "String")]
     pub kind: PostponementKind,
     scheduled_before: Option<Instant>,
-    /// The row's attempts after the change.
+    /// The row's attempts after our last change.
     attempts: Option<i32>,
-    /// The schedule that the change set.
+    /// The schedule that the change set, or would have set without someone else's longer park.
     until: Option<Instant>,
     /// Whether no later change has ended it or brought it forward.
     is_standing: bool,
@@ -162,8 +163,10 @@ impl ScheduleHistory {
             .map(|time| Postponement::anonymous(PostponementKind::Rescheduled, time));
         // The row was already parked when the first of our parks came.
         let was_parked =
-            in_effect.is_some() && self.schedule_without(row, |_| true) == Some(Instant::Infinity);
-        let unrecorded = Postponement::of_row(row, None, now).filter(|_| was_parked);
+            in_effect.is_some() && self.schedule_before_parks(row) == Some(Instant::Infinity);
+        let unrecorded = was_parked
+            .then(|| Postponement::of_row(row, None, now))
+            .flatten();
         let anonymous = application.into_iter().chain(manual).chain(unrecorded);
 
         let below = earlier.chain(anonymous.map(|it| (it, None)));
@@ -171,24 +174,26 @@ impl ScheduleHistory {
         current.into_iter().chain(below).collect()
     }
 
-    /// The schedule that the row would have without the parks for which `is_ended` is true, and
-    /// those that have ended before.
-    pub fn schedule_without(
-        &self,
-        row: &WorkRow,
-        is_ended: impl Fn(&RecordedSchedule) -> bool,
-    ) -> Option<Instant> {
-        let mut schedule = row.scheduled_for;
+    /// The schedule that the row had before our parks.
+    pub fn schedule_before_parks(&self, row: &WorkRow) -> Option<Instant> {
         let changes = self.of(row).skip_while(|it| !it.is_in_effect(row));
-        for (index, change) in changes.enumerate() {
-            // The last one may have been renewed since.
-            let has_set_it = index == 0 || change.until == schedule;
-            if !change.is_park() || !has_set_it || (change.is_standing && !is_ended(change)) {
-                break;
+        let mut parks = changes.take_while(|it| it.is_park());
+        let Some(last) = parks.next() else {
+            return row.scheduled_for;
+        };
+        // A park that has another end was recorded beside a longer one, or is from an earlier time.
+        parks.fold(last.scheduled_before, |schedule, park| {
+            if park.until == schedule {
+                park.scheduled_before
+            } else {
+                schedule
             }
-            schedule = change.scheduled_before;
-        }
-        schedule
+        })
+    }
+
+    /// The time for which the application had scheduled the row, if one of our parks has covered it.
+    pub fn application_schedule(&self, row: &WorkRow) -> Option<Instant> {
+        self.of(row).find_map(|change| change.application_schedule)
     }
 
     /// The postponement that `operation` has given the row.
@@ -199,37 +204,46 @@ impl ScheduleHistory {
 
     /// Whether others have parked or unparked the row since `operation` parked it, although it looks
     /// the same. Restoring the saved row would then end their parks, or bring one back.
-    pub fn is_park_entangled(&self, row: &WorkRow, operation: Uuid) -> bool {
+    pub fn is_park_entangled(&self, row: &WorkRow, operation: Uuid, now: Instant) -> bool {
         let changes = Vec::from_iter(self.of(row));
         let Some(index) = changes.iter().position(|it| it.operation_id == operation) else {
             return false;
         };
+        let (later, park, earlier) = (&changes[..index], changes[index], &changes[index + 1..]);
 
-        let is_second = |it: &RecordedSchedule| {
-            it.until == Some(Instant::Infinity) && it.scheduled_before == it.until
-        };
-        let earlier = changes[index + 1..]
+        let mut extended = earlier
             .iter()
-            .take_while(|it| it.until == Some(Instant::Infinity));
-        let mut earlier = earlier.peekable();
-        let has_lost_base = is_second(changes[index])
-            && earlier.peek().is_some()
-            && earlier.all(|it| !it.is_standing);
-        has_lost_base || changes[..index].iter().any(|it| it.is_standing)
+            .filter(|it| {
+                it.parks_beyond(now) && it.until == park.scheduled_before && it.until <= park.until
+            })
+            .peekable();
+        let revives_park = extended.peek().is_some() && extended.all(|it| !it.is_standing);
+        revives_park
+            || later
+                .iter()
+                .any(|it| it.is_standing && it.until > Some(now))
     }
 }
 
-/// Finds the parks and retries that no later operation has ended, each row's newest first.
+/// Finds the parks and retries that no later operation has ended, each row's longest first.
 pub async fn fetch_standing(
     tx: &mut ReadTx<'_>,
     message_ids: &[Uuid],
 ) -> Result<Vec<RecordedSchedule>> {
     let history = ScheduleHistory::fetch(tx, message_ids).await?;
-    let changes = history.0.into_values().flatten();
-    Ok(changes.filter(|change| change.is_standing).collect())
+    let mut changes = Vec::from_iter(history.0.into_values().flatten());
+    changes.retain(|change| change.is_standing);
+    changes.sort_by_key(|it| {
+        (
+            it.message_id,
+            it.source_table.to_string(),
+            Reverse(it.until),
+        )
+    });
+    Ok(changes)
 }
 
-/// Finds the last park or retry of each row that no later operation has ended.
+/// Finds the longest park or retry of each row that no later operation has ended.
 pub async fn fetch_latest(
     tx: &mut ReadTx<'_>,
     message_ids: &[Uuid],

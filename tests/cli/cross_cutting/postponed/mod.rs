@@ -324,9 +324,9 @@ async fn a_stored_plan_extends_a_later_decision_but_does_not_shorten_it(db: Test
         change(&db, COLLEAGUE, &line).expect_status(0);
     }
 
-    for (plan, status) in plans.iter().zip([3, 0]) {
+    for plan in &plans {
         let apply = ["operation", "apply", plan, "--actor", ME, "--yes"];
-        Whizbang::new(&db).args(apply).run().expect_status(status);
+        Whizbang::new(&db).args(apply).run().expect_status(0);
     }
 
     let hours = "SELECT array_agg(ceil(extract(epoch FROM scheduled_for - now()) / 3600)::int
@@ -365,18 +365,26 @@ async fn followers_are_treated_like_the_matches_of_a_filter(db: TestDatabase) {
 #[suite::test(any_era)]
 async fn a_whole_problem_leaves_out_what_a_filter_would(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
-    for actor in [ME, COLLEAGUE] {
-        let id = db.insert(Row::outbox().failed("timeout")).await;
-        change(&db, actor, &format!("park {id}")).expect_status(0);
-    }
+    let parked = db.insert(Row::outbox().failed("timeout")).await;
+    change(&db, COLLEAGUE, &format!("park {parked}")).expect_status(0);
+    // The service has stopped this one, and not a person.
+    db.insert(
+        Row::outbox()
+            .occurrence_of(Uuid::now_v7(), 1)
+            .failed("timeout")
+            .parked(),
+    )
+    .await;
 
     let mut screen = crate::watch::open_screen(&db, &["--actor", ME]);
     screen.select_problem("Stuck streams");
+    screen.expect_screen("This leaves out 1");
+    screen.use_offer("d promote");
+    screen.confirm("INC-1");
 
-    screen.wait_for("an offer to unpark, and none to promote", |screen| {
-        screen.contains("All can be unparked") && !screen.contains("d promote")
-    });
+    screen.expect_number("Stuck streams", Some(1));
     screen.quit();
+    assert_eq!(count_queued(&db).await, 1);
 }
 
 #[suite::test]

@@ -3,10 +3,12 @@
 use uuid::Uuid;
 
 use super::{COLLEAGUE, ME, change, command, count_queued};
+use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::support::worker::Worker;
 
 #[track_caller]
 fn operation(db: &TestDatabase, actor: &str, line: &str) -> String {
@@ -269,5 +271,138 @@ async fn a_timed_park_keeps_a_later_schedule_of_the_application(db: TestDatabase
         if line != "park ID" {
             assert_eq!(schedule(&db, id).await, scheduled, "{line}");
         }
+    }
+}
+
+const SOON: &str = "2099-01-01T00:00:00Z";
+const LATER: &str = "2099-02-01T00:00:00Z";
+
+#[suite::test(any_era)]
+async fn a_shorter_park_is_recorded_beside_a_colleagues(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let id = db.insert(Row::outbox().scheduled_in("14d")).await;
+    let original = schedule(&db, id).await;
+    let parked_by = || {
+        let report = Whizbang::new(&db)
+            .args(["report", "-o", "json"])
+            .run()
+            .json();
+        let holds = report["data"][0]["on_hold"].to_string();
+        [ME, COLLEAGUE].map(|name| holds.contains(name))
+    };
+
+    for selection in [id.to_string(), "--all".to_owned()] {
+        operation(&db, COLLEAGUE, &format!("park {id}"));
+        let park = format!("park {selection} --until {SOON}");
+        screens.add(&change(&db, ME, &park).expect_status(0));
+        change(&db, ME, &park).expect_status(6);
+        assert_eq!(schedule(&db, id).await, "infinity");
+        assert_eq!(parked_by(), [false, true]);
+
+        operation(&db, COLLEAGUE, &format!("unpark {id}"));
+        change(&db, COLLEAGUE, &format!("unpark {id}")).expect_status(6);
+        assert!(schedule(&db, id).await.starts_with("2099-01-01"));
+        assert_eq!(parked_by(), [true, false]);
+
+        operation(&db, ME, &format!("unpark {selection}"));
+        assert_eq!(schedule(&db, id).await, original);
+    }
+}
+
+/// Each step is a change of someone's park, and the row must wait for the longest that remains.
+#[suite::test(any_era)]
+async fn a_row_waits_for_the_longest_of_everyones_parks(db: TestDatabase) {
+    const NOOR: &str = "noor";
+    let (soon, later) = (
+        format!("park --until {SOON}"),
+        format!("park --until {LATER}"),
+    );
+    let replace = format!("{soon} --include-postponed");
+
+    for steps in [
+        vec![
+            (ME, "park", "infinity"),
+            (COLLEAGUE, &soon, "infinity"),
+            (NOOR, &later, "infinity"),
+            (ME, "unpark", "2099-02"),
+            (NOOR, "unpark", "2099-01"),
+        ],
+        vec![
+            (ME, "park", "infinity"),
+            (COLLEAGUE, "park", "infinity"),
+            (COLLEAGUE, &soon, "infinity"),
+            (ME, "unpark", "2099-01"),
+        ],
+        vec![
+            (COLLEAGUE, "park", "infinity"),
+            (ME, &later, "infinity"),
+            (COLLEAGUE, &soon, "2099-02"),
+            (ME, "unpark", "2099-01"),
+        ],
+        vec![
+            (COLLEAGUE, &later, "2099-02"),
+            (ME, &soon, "2099-02"),
+            (ME, "unpark", "2099-02"),
+        ],
+        vec![(ME, "park", "infinity"), (COLLEAGUE, &replace, "2099-01")],
+    ] {
+        let id = db.insert(Row::outbox().scheduled_in("14d")).await;
+        let original = schedule(&db, id).await;
+
+        for (actor, line, expected) in &steps {
+            operation(&db, actor, &format!("{line} {id}"));
+            let actual = schedule(&db, id).await;
+            assert!(actual.starts_with(expected), "{actual}, {line}, {steps:?}");
+        }
+        operation(&db, COLLEAGUE, &format!("unpark {id}"));
+        assert_eq!(schedule(&db, id).await, original, "{steps:?}");
+    }
+}
+
+#[suite::test(any_era)]
+async fn an_undo_does_not_bring_back_a_park_that_has_ended(db: TestDatabase) {
+    let id = db.insert(Row::outbox().scheduled_in("14d")).await;
+    let original = schedule(&db, id).await;
+    operation(&db, COLLEAGUE, &format!("park {id} --until {SOON}"));
+    let own = operation(&db, ME, &format!("park {id} --until {LATER}"));
+    operation(&db, COLLEAGUE, &format!("unpark {id}"));
+
+    let refused = change(&db, ME, &format!("undo {own}")).expect_status(6);
+    refused.assert_stdout_contains("unpark");
+    operation(&db, ME, &format!("unpark {id}"));
+    assert_eq!(schedule(&db, id).await, original);
+}
+
+#[suite::test(any_era(S, EPlus))]
+async fn an_undo_of_a_hold_suggests_unhold_after_a_note(db: TestDatabase) {
+    let id = db.insert(DeadLetter::outbox_without_stream()).await;
+    let hold = operation(&db, ME, &format!("dlq hold {id}"));
+    operation(&db, COLLEAGUE, &format!("dlq note {id} seen"));
+
+    let refused = change(&db, ME, &format!("undo {hold}")).expect_status(6);
+    refused.assert_stdout_contains("dlq unhold");
+    operation(&db, ME, &format!("dlq unhold {id}"));
+}
+
+#[suite::test(any_era(S, EPlus))]
+async fn the_service_does_not_bring_back_a_park_that_a_promotion_has_ended(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+
+    for lines in [
+        &[
+            "park",
+            "promote --generation 1",
+            "dlq unhold --allow-unknown-order",
+        ][..],
+        &["park", "promote --generation 1 --let-service-recover"],
+    ] {
+        let id = db.insert(Row::outbox().scheduled_in("14d")).await;
+        let original = schedule(&db, id).await;
+        for line in lines {
+            operation(&db, ME, &format!("{line} {id}"));
+        }
+
+        worker.recover_due(10).await;
+        assert_eq!(schedule(&db, id).await, original, "{lines:?}");
     }
 }

@@ -82,10 +82,25 @@ impl Case for Queued {
                 "promote FILTER --min-attempts 0 --generation 1",
                 POSTPONED_ROWS,
             ),
-            ("park FILTER --until +1h", POSTPONED_ROWS),
+            // Someone else's park stays, so that it needn't be left out.
+            (
+                "park FILTER --until +1h",
+                &[
+                    Scheduled,
+                    OwnPark,
+                    OwnTimedPark,
+                    OwnParkOfScheduled,
+                    OwnParkOfOthersTimedPark,
+                    OthersRetryTime,
+                    PutOffWithSql,
+                ],
+            ),
             ("retry FILTER --at +1h", POSTPONED_ROWS),
             // A later time brings only an indefinite park forward.
-            ("park FILTER --until +30d", PARKED_INDEFINITELY),
+            (
+                "park FILTER --until +30d",
+                &[OwnPark, OwnParkOfScheduled, OwnParkOfOthersTimedPark],
+            ),
             ("retry FILTER --at +30d", PARKED_INDEFINITELY),
             (
                 "park FILTER",

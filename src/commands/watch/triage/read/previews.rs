@@ -65,7 +65,7 @@ pub async fn for_messages(
     let author = NoteAuthor::with_reason(context)?;
     let promote = PromoteVerb::new(author, PromoteOptions::default(), guards());
     let park = ParkVerb::new(
-        context.operator()?,
+        Releaser::own(context.operator()?),
         FutureTime::none(),
         retention,
         ResetFlag::default(),

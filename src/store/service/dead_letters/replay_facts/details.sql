@@ -56,18 +56,16 @@ SELECT
     (image.before ->> 'emission_position')::bigint AS before_position,
     image.before ->> 'recovered_from_dead_letter_id' IS NOT NULL AS before_was_requeued,
 
-    -- The time that the application had set (facts §18.8). A park or a retry time may have covered it, and a `retry`
-    -- that made the message due sooner has ended it.
+    -- The time that the application had set (facts §18.8). A park or a retry time may have covered it.
     CASE WHEN d.source_table = 'wh_outbox' AND was.scheduled_for IS NOT NULL AND NOT was.is_failed AND NOT was.is_grouped THEN (
         SELECT own.time
         FROM (
             SELECT CASE WHEN bool_or(c.kind IS NOT NULL AND keeps_schedule(was.scheduled_for, c.until))
-                        THEN max(c.application_schedule) ELSE nullif(was.scheduled_for, 'infinity') END AS time,
-                   min(coalesce(c.until, '-infinity')) FILTER (WHERE c.kind = 'rescheduled') AS retried_at
+                        THEN max(c.application_schedule) ELSE nullif(was.scheduled_for, 'infinity') END AS time
             FROM (SELECT * FROM schedule_changes AS c WHERE c.message_id = d.source_id AND c.service = $service OFFSET 0) AS c
             WHERE c.source_table = 'outbox'
         ) AS own
-        WHERE own.time > now() AND (own.retried_at < own.time) IS NOT TRUE
+        WHERE own.time > now()
     ) END AS application_schedule,
 
     -- The stored event, and how often a received message has arrived.

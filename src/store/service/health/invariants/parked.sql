@@ -11,7 +11,7 @@ JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id
 JOIN work AS w ON w.id = i.message_id AND w.name = i.source_table
 WHERE o.action = 'park' AND o.service = $service AND i.result = 'done'
   AND w.processed_at IS NULL AND w.instance_id IS NULL AND w.scheduled_for < now() - interval '5 minutes'
-  AND w.scheduled_for = schedule_after(i)
+  AND w.scheduled_for = wait_end_of(i)
   AND w.attempts = (i.before ->> 'attempts')::int
 ORDER BY w.name, w.id, o.started_at DESC
 LIMIT $limit

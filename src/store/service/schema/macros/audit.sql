@@ -59,6 +59,9 @@ has_kept_schedule($item) := $item.result = 'done' AND $item.after ->> 'kept_sche
 -- The schedule that the change gave to the row.
 schedule_after($item) := ($item.after ->> 'scheduled_for')::timestamptz;
 
+-- Until when the change itself keeps the row waiting. Someone else's park may last longer.
+wait_end_of($item) := coalesce($item.after ->> 'parked_until', $item.after ->> 'scheduled_for')::timestamptz;
+
 -- Whether a row's schedule is still a recorded one, which renewals of a pause may have moved (circuit_breaker/renewal.rs).
 keeps_schedule($schedule, $recorded) :=
     CASE WHEN $schedule > $recorded AND $schedule < $recorded + pause_memory()

@@ -10,18 +10,22 @@ SELECT i.message_id, o.service, place.source_table, o.operation_id, i.ordinal AS
                  WHERE parent.operation_id = o.parent_id) THEN 'compensated'
            ELSE 'parked'
        END AS kind,
-       schedule_after(i) AS until,
-       coalesce(i.after ->> 'attempts', i.before ->> 'attempts')::int AS attempts,
+       wait_end_of(i) AS until,
+       -- The attempts that our last change has left.
+       first_value(coalesce(i.after ->> 'attempts', i.before ->> 'attempts')::int) OVER newest_first AS attempts,
        was.scheduled_for AS scheduled_before,
        row_number() OVER newest_first AS recency,
        -- A change stands until a later one brings the row forward, or moves it away or back. Extending it doesn't end it.
-       -- An unpark that leaves the row waiting for someone else lists the parks that it has ended.
-       (schedule_after(i) <= min(coalesce(schedule_after(i), '-infinity')) OVER newest_first) IS TRUE
-           AND (jsonb_agg(i.after -> 'ended_parks') FILTER (WHERE o.action = 'unpark') OVER newest_first
+       -- A change that leaves the row waiting for someone else lists the parks that it has ended.
+       (wait_end_of(i) <= min(coalesce(schedule_after(i), '-infinity')) OVER newest_first) IS TRUE
+           AND (jsonb_agg(i.after -> 'ended_parks') FILTER (WHERE i.after ? 'ended_parks') OVER newest_first
                 @> jsonb_build_array(jsonb_build_array(o.operation_id))) IS NOT TRUE AS is_standing,
-       -- The time that the application had set before our first change (facts §18.8).
-       last_value(CASE WHEN i.source_table = 'outbox' AND NOT has_failed(was) THEN nullif(was.scheduled_for, 'infinity') END)
-           OVER (newest_first ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING) AS application_schedule,
+       -- The time that the application had set before our first change (facts §18.8), unless a `retry` has ended it.
+       CASE WHEN (min(coalesce(schedule_after(i), '-infinity')) FILTER (WHERE o.action = 'retry') OVER all_changes
+                  < last_value(was.scheduled_for) OVER all_changes) IS NOT TRUE
+            THEN last_value(CASE WHEN i.source_table = 'outbox' AND NOT has_failed(was) THEN nullif(was.scheduled_for, 'infinity') END)
+                     OVER all_changes
+       END AS application_schedule,
        -- The time that this change has replaced, if someone had set it with SQL. It is too far ahead for a back-off, and
        -- our previous change didn't set it.
        CASE WHEN (i.source_table <> 'outbox' OR has_failed(was)) AND NOT has_aside_mark(was)
@@ -42,4 +46,4 @@ WHERE i.result = 'done' AND can_end_park(o) AND NOT was_undone(i)
 -- Operations may finish in a different order than they were planned.
 WINDOW newest_first AS (
     PARTITION BY i.message_id, o.service, place.source_table ORDER BY o.settled_at DESC NULLS FIRST, o.operation_id DESC
-)
+), all_changes AS (newest_first ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING)
