@@ -110,9 +110,16 @@ fn parse_and_run(
     let colour_notes = should_use_colour(globals.output.no_color, &env, streams.stderr_is_terminal);
     let mut console = Console::new(streams, layout, globals.output.quiet, colour_notes);
 
-    runbook::inherited_flags(&env)
-        .unwrap_or_else(|| globals.connection.for_suggestions())
-        .set_for_thread();
+    let mut suggested_flags =
+        runbook::inherited_flags(&env).unwrap_or_else(|| globals.connection.for_suggestions());
+    // Whoever reads what a job has written must not act in its name.
+    let is_job = is_step
+        || command.invocation.command == CommandId::Runbook
+        || command.invocation.has(Flag::Notify);
+    if !is_job {
+        suggested_flags.actor.clone_from(&globals.connection.actor);
+    }
+    suggested_flags.set_for_thread();
     set_interactive(console.is_interactive());
 
     let conclusion = clock

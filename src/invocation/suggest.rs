@@ -84,6 +84,8 @@ pub struct ConnectionFlags {
     pub schemas: Vec<String>,
     pub all_schemas: bool,
     pub partial_view: bool,
+    /// The value of `--actor`. Without it, a change would take one's own stops for someone else's.
+    pub actor: Option<String>,
 }
 
 impl ConnectionFlags {
@@ -215,6 +217,14 @@ impl SuggestedCommand {
             &connection.format_flags(self.service.as_deref(), is_read),
         );
 
+        if let Some(actor) = &connection.actor
+            && matches!(
+                effect,
+                Some(CommandEffect::Changes | CommandEffect::Previews)
+            )
+        {
+            line.insert_before(Flag::Reason.name(), &format!(" --actor {}", quote(actor)));
+        }
         if invocation.is_some_and(needs_placeholder) && !PROMPTS_FOR_REASON.load(Ordering::Relaxed)
         {
             line.push("--reason '..'");

@@ -61,6 +61,7 @@ impl ConnectionArgs {
             schemas: self.schemas.clone(),
             all_schemas: self.all_schemas,
             partial_view: self.partial_view,
+            actor: None,
         }
     }
 }

@@ -274,7 +274,8 @@ fn find_overtaken_letter(item: &ItemOutcome) -> Option<(&ItemTarget, Uuid)> {
 fn preview_stream(target: &ItemTarget) -> Option<NextStep> {
     // The earlier dead letter may be a promoted one, which a filter has to name.
     let stream = target.stream_id?;
-    let replay = command!("replay --stream {stream} --status undecided,promoted --dry-run");
+    let replay =
+        command!("replay --stream {stream} --status undecided --status promoted --dry-run");
     Some(NextStep::new(
         &replay,
         "preview a replay of the whole stream",

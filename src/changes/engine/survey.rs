@@ -131,7 +131,8 @@ impl ChangeRun<'_> {
     /// Prints the hint that a list with the same filter would, if that list is empty too.
     pub(super) async fn explain_lack_of_matches(&self, context: &mut Context<'_>) {
         let members = &self.selected.members;
-        if self.match_count.get() != Some(0) || self.survey.no_ops.total() > 0 {
+        let has_filter = self.selected.selection.get("filter").is_some();
+        if !has_filter || self.match_count.get() != Some(0) || self.survey.no_ops.total() > 0 {
             return;
         }
 

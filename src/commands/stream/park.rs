@@ -5,6 +5,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use crate::base::ids::parse_uuid;
+use crate::base::text::counted;
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::selection::PostponedArgs;
 use crate::changes::verbs::work_rows::WorkRowGuardArgs;
@@ -12,15 +13,22 @@ use crate::changes::verbs::work_rows::park::{ParkVerb, ResetFlag};
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::{self, SelectedItems, Verb};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::filter::{MessageFilter, WorkFilter};
+use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
+use crate::domain::status_filter::StatusFilter;
 use crate::domain::stop::Releaser;
-use crate::error::Result;
+use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::flags::time::FutureTime;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
+use crate::store::ReadTx;
 use crate::store::operator::bulk::MemberSelection;
+use crate::store::service::dead_letters::counts;
 use crate::store::service::streams::{DiagnosisSubject, resolve};
+use crate::store::service::work_rows::parks;
+
+const WHAT_WAITS: &str = "The stream's later messages wait in the outbox, and in the inbox behind an \
+                          event that isn't stored yet. Its projections aren't paused.";
 
 #[derive(Args, Clone, Debug)]
 pub struct StreamParkArgs {
@@ -43,10 +51,7 @@ impl StreamParkArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let stream = resolve_stream(context, self.id).await?;
         let filter = WorkFilter {
-            messages: MessageFilter {
-                stream_ids: vec![stream],
-                ..MessageFilter::default()
-            },
+            messages: in_stream(stream),
             ..WorkFilter::default()
         };
 
@@ -64,13 +69,61 @@ impl StreamParkArgs {
         PostponedArgs::default().apply_to(context, &mut items)?;
         let conclusion = changes::run(context, &verb, &items, &self.change, &self.bulk).await?;
 
-        context.console.note(
-            "The stream's later messages wait in the outbox, and in the inbox behind an event that \
-             isn't stored yet. Its projections aren't paused.",
-        );
-        context.suggest(&command!("stream unpark {stream}"), "let them run again");
-        Ok(conclusion)
+        if self.change.dry_run || self.bulk.plan_only {
+            context.console.note(WHAT_WAITS);
+            return Ok(conclusion);
+        }
+        // The change is made, so a failure to look must not hide its result.
+        let read = async |tx: &mut ReadTx<'_>| read_stream(tx, stream).await;
+        let Ok((is_parked, undecided_count)) = context.store.read(read).await else {
+            return Ok(conclusion);
+        };
+
+        if undecided_count > 0 {
+            let letters = counted(undecided_count, "dead letter", "dead letters");
+            context
+                .console
+                .warn(&format!("a park doesn't stop the stream's {letters}"));
+            context.suggest(&command!("dlq hold --stream {stream}"), "hold them too");
+        }
+        if is_parked {
+            context.console.note(WHAT_WAITS);
+        } else {
+            context.console.warn(
+                "the stream isn't paused, because new messages wait only behind a parked one in the outbox or the inbox",
+            );
+        }
+        if is_parked || conclusion.operation_id.is_some() {
+            context.suggest(&command!("stream unpark {stream}"), "let them run again");
+            return Ok(conclusion);
+        }
+        Ok(match conclusion.status {
+            ExitStatus::Ok => conclusion.with_status(ExitStatus::Conflict),
+            _ => conclusion,
+        })
     }
+}
+
+fn in_stream(stream: Uuid) -> MessageFilter {
+    MessageFilter {
+        stream_ids: vec![stream],
+        ..MessageFilter::default()
+    }
+}
+
+/// Whether the stream has a parked message, and how many of its dead letters nobody has stopped.
+async fn read_stream(tx: &mut ReadTx<'_>, stream: Uuid) -> Result<(bool, u64)> {
+    let is_parked = !parks::find_parked_streams(tx, &[stream]).await?.is_empty();
+    if !tx.capabilities().has_dead_letters() {
+        return Ok((is_parked, 0));
+    }
+
+    let filter = DeadLetterFilter {
+        messages: in_stream(stream),
+        statuses: vec![StatusFilter::Undecided],
+        ..DeadLetterFilter::default()
+    };
+    Ok((is_parked, counts::count_states(tx, &filter).await?.total()))
 }
 
 /// Resolves a stream id or a message id to the stream.

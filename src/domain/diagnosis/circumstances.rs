@@ -235,7 +235,7 @@ pub struct RowFacts {
     pub wait: RowWait,
     /// The operation that parked the row, if whizbang did.
     pub parked_by: Option<ParkedBy>,
-    /// The parks under that one that still last, the newest first.
+    /// Other people's parks that still last, the longest first.
     pub earlier_parks: Vec<ParkedBy>,
     /// A park that should still keep the row waiting, but doesn't (facts §18.5).
     pub lost_park: Option<ParkedBy>,
@@ -256,6 +256,8 @@ impl RowFacts {
                 None => last.is_own = true,
             }
         }
+        self.earlier_parks
+            .retain(|park| !is_own(park) && park.actor != last.actor);
     }
 
     /// Whether only a park keeps the row's followers behind it. Otherwise they overtake it when it

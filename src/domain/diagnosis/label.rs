@@ -4,6 +4,7 @@ use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::wording::{has_no_attempts_left, is_untried};
 use crate::base::instant::Instant;
+use crate::domain::postponement::PostponementKind;
 
 /// The state of a message, such as `parked` or `retry` with the time of the next attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,6 +26,11 @@ impl WaitLabel {
                 ("no longer parked, retry", Some(*at))
             }
             WaitCause::RetryScheduled(at) if facts.wait.is_paused() => ("paused, runs", Some(*at)),
+            WaitCause::RetryScheduled(at)
+                if facts.wait.postponed_as() == Some(PostponementKind::Parked) =>
+            {
+                ("parked, runs", Some(*at))
+            }
             WaitCause::RetryScheduled(at) if facts.row.is_untried_watchdog_tick() => {
                 ("saga watchdog, runs", Some(*at))
             }

@@ -186,7 +186,13 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
             ))
             .await;
             let ours = ending.is_empty();
-            assert_eq!(credited(id), (ours, ours), "{table:?} {ending:?}");
+            // The application's time still stands, unless a retry has ended it.
+            let is_scheduled = table == WorkTable::Outbox && ending != [["retry"]];
+            assert_eq!(
+                credited(id),
+                (ours, ours || is_scheduled),
+                "{table:?} {ending:?}"
+            );
         }
     }
 }

@@ -15,7 +15,6 @@ use crate::domain::change::PlannedItem;
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
-use crate::domain::postponement::INCLUDE_POSTPONED;
 use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step, policy_for};
 use crate::domain::replay::choice::{
     DeadLetterCandidate, DeadLetterConflict, conflict, is_unrecovered, needs_service_to_requeue,
@@ -462,7 +461,7 @@ fn describe_consequences(
     warnings.push(Warning::new(step.describe(letter.failure_reason), about_many).minor());
 
     if rules.follows_message && resolved.was_parked {
-        let unpark = command!("unpark {} {INCLUDE_POSTPONED}", letter.source_id);
+        let unpark = command!("unpark {} --include-postponed", letter.source_id);
         warnings.push(Warning::new(
             format!(
                 "It will still be parked when it is requeued, and will block the messages behind \

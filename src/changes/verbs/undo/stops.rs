@@ -47,7 +47,7 @@ async fn find_ended_parks(
     let ids = Vec::from_iter(facts.map(|facts| facts.recorded.message_id));
     let history = ScheduleHistory::fetch(tx, &ids).await?;
 
-    for item in planned.iter_mut().filter(|item| item.objections.is_empty()) {
+    for item in planned {
         let Some(facts) = &mut item.facts else {
             continue;
         };
@@ -55,14 +55,19 @@ async fn find_ended_parks(
             continue;
         };
 
-        if history.is_park_entangled(row, operation, tx.now()) {
+        let is_only_moved = facts.row_exists
+            && item
+                .objections
+                .iter()
+                .all(|it| it.code == ObjectionCode::MovedOn);
+        if is_only_moved && history.is_park_entangled(row, operation, tx.now()) {
             let unpark = suggest_command("unpark", row.message_id, None);
             let message =
                 format!("Someone else has parked it too. To end only your own park, run {unpark}.");
             let many = "Someone else has parked them too, so use `unpark` to end your own parks.";
-            item.objections
-                .push(Objection::new(ObjectionCode::MovedOn, message).with_plural(many));
-        } else {
+            item.objections =
+                vec![Objection::new(ObjectionCode::MovedOn, message).with_plural(many)];
+        } else if item.objections.is_empty() {
             facts.ended_postponement = history.made_by(row, operation);
         }
     }

@@ -139,10 +139,20 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
         && lasting_failure.is_none()
         && error_cause.is_none_or(|it| is_transient || it == ErrorCause::Unknown);
     screen.lines(advise_waiting(lane, cause, may_pass));
-    screen.lines(colleagues_park(lane).map(|park| {
-        let advice = format!("Ask {} before you change it.", park.actor);
-        Text::data(advice).toned(Tone::Warning)
-    }));
+    if let Some(park) = colleagues_park(lane) {
+        let mut people = vec![park.actor.as_str()];
+        for other in &facts.earlier_parks {
+            if !people.contains(&other.actor.as_str()) {
+                people.push(&other.actor);
+                screen.line(Text::data(format!(
+                    "It was also parked by {} (\"{}\").",
+                    other.actor, other.reason
+                )));
+            }
+        }
+        let advice = format!("Ask {} before you change it.", people.join(" and "));
+        screen.line(Text::data(advice).toned(Tone::Warning));
+    }
     let keeps_order = facts.row.is_parked() && facts.row.table != WorkTable::Perspective;
     if keeps_order && lane.counts.followers > Some(0) && deliberate_park(lane).is_none() {
         screen.line("If later messages might depend on this one, leave the stream blocked.");

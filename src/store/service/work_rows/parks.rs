@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use sqlx::FromRow;
+use sqlx::types::Json;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
@@ -16,10 +17,12 @@ use crate::domain::tables::ItemTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, read};
-use crate::store::postgres::statement::{Statement, statement_if};
+use crate::store::postgres::statement::{Statement, statement, statement_if};
 
 queries! {
     HISTORY = [include_str!("parks/history.sql")];
+
+    IN_STREAMS = [include_str!("parks/in_streams.sql")];
 
     // Returns a row if any of our operations involved one of these messages.
     CHANGED = ["
@@ -218,10 +221,12 @@ impl ScheduleHistory {
             })
             .peekable();
         let revives_park = extended.peek().is_some() && extended.all(|it| !it.is_standing);
+        let is_someone_elses =
+            |it: &RecordedSchedule| (&it.actor, &it.role) != (&park.actor, &park.role);
         revives_park
             || later
                 .iter()
-                .any(|it| it.is_standing && it.until > Some(now))
+                .any(|it| it.is_standing && it.parks_beyond(now) && is_someone_elses(it))
     }
 }
 
@@ -251,6 +256,26 @@ pub async fn fetch_latest(
     let mut changes = fetch_standing(tx, message_ids).await?;
     changes.dedup_by(|a, b| a.message_id == b.message_id && a.source_table == b.source_table);
     Ok(changes)
+}
+
+/// Finds those of the streams that have a parked message in the outbox or the inbox, each with the
+/// parks of the whole stream that still last.
+pub async fn find_parked_streams(
+    tx: &mut ReadTx<'_>,
+    streams: &[Uuid],
+) -> Result<BTreeMap<Uuid, Vec<Postponement>>> {
+    let mut parks: BTreeMap<Uuid, Vec<Postponement>> = BTreeMap::new();
+    if !streams.is_empty() {
+        let query = statement(IN_STREAMS)
+            .param("streams", streams)
+            .param("service", tx.service());
+        let rows: Vec<(Uuid, Option<Json<Postponement>>)> =
+            tx.fetch_all(ERROR_CONTEXT, query).await?;
+        for (stream, park) in rows {
+            parks.entry(stream).or_default().extend(park.map(|it| it.0));
+        }
+    }
+    Ok(parks)
 }
 
 const ERROR_CONTEXT: &str = "look up who parked the rows";

@@ -280,6 +280,7 @@ const LATER: &str = "2099-02-01T00:00:00Z";
 #[suite::test(any_era)]
 async fn a_shorter_park_is_recorded_beside_a_colleagues(db: TestDatabase) {
     let mut screens = Screens::new();
+    db.insert(Row::live_instance()).await;
     let id = db.insert(Row::outbox().scheduled_in("14d")).await;
     let original = schedule(&db, id).await;
     let parked_by = || {
@@ -297,7 +298,11 @@ async fn a_shorter_park_is_recorded_beside_a_colleagues(db: TestDatabase) {
         screens.add(&change(&db, ME, &park).expect_status(0));
         change(&db, ME, &park).expect_status(6);
         assert_eq!(schedule(&db, id).await, "infinity");
-        assert_eq!(parked_by(), [false, true]);
+        assert_eq!(parked_by(), [true, true]);
+        let explained = Whizbang::new(&db)
+            .args(["stream", "blocked", &id.to_string()])
+            .run();
+        explained.assert_stdout_contains(&format!("Ask {COLLEAGUE} and {ME}"));
 
         operation(&db, COLLEAGUE, &format!("unpark {id}"));
         change(&db, COLLEAGUE, &format!("unpark {id}")).expect_status(6);
@@ -363,8 +368,10 @@ async fn a_row_waits_for_the_longest_of_everyones_parks(db: TestDatabase) {
 async fn an_undo_does_not_bring_back_a_park_that_has_ended(db: TestDatabase) {
     let id = db.insert(Row::outbox().scheduled_in("14d")).await;
     let original = schedule(&db, id).await;
-    operation(&db, COLLEAGUE, &format!("park {id} --until {SOON}"));
+    let first = operation(&db, COLLEAGUE, &format!("park {id} --until {SOON}"));
     let own = operation(&db, ME, &format!("park {id} --until {LATER}"));
+    let refused = change(&db, COLLEAGUE, &format!("undo {first}")).expect_status(6);
+    refused.assert_stdout_contains("unpark");
     operation(&db, COLLEAGUE, &format!("unpark {id}"));
 
     let refused = change(&db, ME, &format!("undo {own}")).expect_status(6);
@@ -405,4 +412,31 @@ async fn the_service_does_not_bring_back_a_park_that_a_promotion_has_ended(db: T
         worker.recover_due(10).await;
         assert_eq!(schedule(&db, id).await, original, "{lines:?}");
     }
+}
+
+#[suite::test(any_era)]
+async fn a_stream_park_says_what_it_has_not_stopped(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let stream = Uuid::now_v7();
+    let letter = db
+        .insert(DeadLetter::outbox().stream(stream).at("-2h"))
+        .await;
+    let park = format!("stream park {stream}");
+    screens.add(&change(&db, COLLEAGUE, &park).expect_status(6));
+
+    db.insert(Row::outbox().stream(stream)).await;
+    screens.add(&change(&db, COLLEAGUE, &park).expect_status(0));
+    change(&db, COLLEAGUE, &park).expect_status(0);
+
+    for (actor, selection) in [(ME, letter.to_string()), (COLLEAGUE, "--all".to_owned())] {
+        let replay = format!("replay {selection} --allow-unknown-order");
+        change(&db, actor, &replay)
+            .expect_status(6)
+            .assert_stdout_contains("parked by");
+    }
+    operation(
+        &db,
+        COLLEAGUE,
+        &format!("replay {letter} --allow-unknown-order"),
+    );
 }
