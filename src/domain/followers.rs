@@ -31,7 +31,7 @@ pub struct QueuedRow {
 
 impl QueuedRow {
     /// The key by which the service sorts the rows of a queue.
-    fn sort_key(&self) -> (i64, i64, Uuid) {
+    pub fn sort_key(&self) -> (i64, i64, Uuid) {
         let position = self.position.unwrap_or(i64::MAX);
         (self.place, position, self.message_id)
     }

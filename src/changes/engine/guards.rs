@@ -24,6 +24,7 @@ use crate::store::ReadTx;
 use crate::store::operator::closed_sagas::{self, SagaLookup};
 use crate::store::service::dead_letters;
 use crate::store::service::messages::rerun::fetch_evidence;
+use crate::store::service::work_rows::parks;
 
 /// How much a change has to do with a message's next run. That decides which hazards it has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,6 +58,8 @@ pub struct RunnableMessage<'f> {
     release: Release,
     /// The evidence on the message, if the verb has read it already.
     evidence: Option<&'f RerunEvidence>,
+    /// False if the verb knows that nothing waits behind it.
+    may_have_followers: bool,
 }
 
 impl<'f> RunnableMessage<'f> {
@@ -66,12 +69,28 @@ impl<'f> RunnableMessage<'f> {
             route,
             release: Release::Revived,
             evidence: None,
+            may_have_followers: true,
         }
     }
 
     #[must_use]
     pub fn released_as(self, release: Release) -> Self {
         Self { release, ..self }
+    }
+
+    #[must_use]
+    pub fn with_followers(self, may_have_followers: bool) -> Self {
+        Self {
+            may_have_followers,
+            ..self
+        }
+    }
+
+    /// Whether it returns to its queue ahead of other messages. The service's recovery appends it.
+    fn may_rejoin_ahead(&self) -> bool {
+        matches!(self.source, MessageSource::DeadLetter(_))
+            && self.route != RerunRoute::Recovery
+            && self.may_have_followers
     }
 
     #[must_use]
@@ -163,12 +182,7 @@ pub async fn plan<V: Verb>(
     let mut planned = verb.plan(tx, batch).await?;
     check_evidence(tx, verb, &mut planned, guards.is_some()).await?;
     if let Some(guards) = guards {
-        let role = &tx.capabilities().session_role;
-        for item in &mut planned {
-            for postponement in verb.ended_postponements(item) {
-                guards.stops.judge(&postponement, role, item);
-            }
-        }
+        check_stops(tx, verb, &mut planned, &guards.stops).await?;
         if guards.is_selected_by_filter {
             for item in &mut planned {
                 verb.warn_about_match(item);
@@ -184,6 +198,40 @@ pub async fn plan<V: Verb>(
         }
     }
     Ok(planned)
+}
+
+/// Judges the stops that each item ends: its own, and the park of a whole stream that it would run
+/// ahead of.
+async fn check_stops<V: Verb>(
+    tx: &mut ReadTx<'_>,
+    verb: &V,
+    planned: &mut [PlannedItem<V::Facts>],
+    rule: &StopRule,
+) -> Result<()> {
+    let rejoined_stream = |item: &PlannedItem<V::Facts>| {
+        let target = item.target.as_ref()?;
+        let rejoins = verb.makes_runnable(item)?.may_rejoin_ahead();
+        if rejoins && !target.source_table.is(WorkTable::Perspective) {
+            target.stream_id
+        } else {
+            None
+        }
+    };
+    let streams = Vec::from_iter(planned.iter().filter_map(rejoined_stream));
+    let stream_parks = parks::find_parked_streams(tx, &streams).await?;
+
+    let role = &tx.capabilities().session_role;
+    for item in planned {
+        let of_stream = rejoined_stream(item).and_then(|stream| stream_parks.get(&stream));
+        for postponement in verb
+            .ended_postponements(item)
+            .iter()
+            .chain(of_stream.into_iter().flatten())
+        {
+            rule.judge(postponement, role, item);
+        }
+    }
+    Ok(())
 }
 
 /// Lifts the objections to an unknown order for the types that may arrive late. Any other comes

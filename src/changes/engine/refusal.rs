@@ -13,7 +13,7 @@ use crate::changes::verbs::replay;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget};
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::objection::SuggestedFlags;
-use crate::domain::postponement::ChangeEffect;
+use crate::domain::postponement::{ChangeEffect, INCLUDE_POSTPONED};
 use crate::domain::rerun::MAX_INCARNATIONS;
 use crate::error::Result;
 use crate::invocation::shell::quote_argument;
@@ -103,6 +103,10 @@ impl ChangeRun<'_> {
             },
             "check the message before overriding",
         );
+        // On a filter, this flag would also select whatever else is postponed.
+        if flags.contains(INCLUDE_POSTPONED) && self.named_ids.is_none() {
+            return Ok(vec![look]);
+        }
         let purpose = "repeat the change".to_owned();
         Ok(self.steps_with_flags(context, &[], &flags, look, purpose))
     }

@@ -18,8 +18,11 @@ use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::reason::ChangeArgs;
+use crate::invocation::suggest::command;
 use crate::session::context::Context;
+use crate::store::ReadTx;
 use crate::store::operator::bulk::MemberSelection;
+use crate::store::service::work_rows::parks;
 
 #[derive(Args, Clone, Debug)]
 pub struct StreamUnparkArgs {
@@ -57,6 +60,23 @@ impl StreamUnparkArgs {
             json!({"release": stream}),
         );
         self.postponed.apply_to(context, &mut items)?;
-        changes::run(context, &verb, &items, &self.change, &self.bulk).await
+        let conclusion = changes::run(context, &verb, &items, &self.change, &self.bulk).await?;
+
+        let read = async |tx: &mut ReadTx<'_>| parks::find_parked_streams(tx, &[stream]).await;
+        if !self.change.dry_run
+            && !self.bulk.plan_only
+            && context
+                .store
+                .read(read)
+                .await
+                .is_ok_and(|parked| !parked.is_empty())
+        {
+            context.console.warn("the stream still has parked messages");
+            context.suggest(
+                &command!("stream blocked {stream}"),
+                "see who has parked them",
+            );
+        }
+        Ok(conclusion)
     }
 }

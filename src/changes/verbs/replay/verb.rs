@@ -32,7 +32,6 @@ use crate::settings::Settings;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters;
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::service::work_rows::parks;
 use crate::store::service::writes::recovery::{self, LetterToRecover};
 use crate::store::service::writes::replay::{self, MessageToRequeue};
 use crate::store::service::writes::stream_locks;
@@ -162,26 +161,6 @@ async fn add_stops_of_superseded(
     Ok(())
 }
 
-/// Adds the parks of whole streams to the messages that would run ahead of the parked ones.
-async fn add_stream_parks(
-    tx: &mut ReadTx<'_>,
-    planned: &mut [PlannedItem<ReplayItem>],
-) -> Result<()> {
-    let mut followed = Vec::from_iter(planned.iter_mut().filter_map(|item| item.facts.as_mut()));
-    followed.retain(|it| it.has_followers && it.message.table != Some(WorkTable::Perspective));
-    let streams = Vec::from_iter(followed.iter().filter_map(|it| it.message.stream_id));
-    let parks = parks::find_parked_streams(tx, &streams).await?;
-
-    for ReplayItem { message, .. } in followed {
-        let of_stream = message.stream_id.and_then(|stream| parks.get(&stream));
-        message
-            .details
-            .postponements
-            .extend(of_stream.into_iter().flatten().cloned());
-    }
-    Ok(())
-}
-
 impl Verb for ReplayVerb {
     type Facts = ReplayItem;
     type Prefetched = ();
@@ -227,7 +206,6 @@ impl Verb for ReplayVerb {
         let judge = self.judge.as_deref();
         let mut planned = plan(tx, batch.ids, &self.options, &self.resent_ids, judge).await?;
         add_stops_of_superseded(tx, &mut planned).await?;
-        add_stream_parks(tx, &mut planned).await?;
         for item in &mut planned {
             if item.facts.as_ref().is_some_and(|it| it.has_dead_neighbours) {
                 self.has_met_other_letters.set(true);
@@ -247,7 +225,8 @@ impl Verb for ReplayVerb {
     fn makes_runnable<'i>(&self, item: &'i PlannedItem<ReplayItem>) -> Option<RunnableMessage<'i>> {
         let replay = item.facts.as_ref()?;
         let source = MessageSource::DeadLetter(dead_letter_id(replay));
-        let message = RunnableMessage::new(source, RerunRoute::Replay);
+        let message =
+            RunnableMessage::new(source, RerunRoute::Replay).with_followers(replay.has_followers);
         Some(message.with_evidence(&replay.message.evidence))
     }
 

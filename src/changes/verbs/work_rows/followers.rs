@@ -13,8 +13,9 @@ use crate::domain::claim_window::{
 };
 use crate::domain::effect::Effect;
 use crate::domain::followers::{self, BlockingImpact, NextBlocker, QueuedRow};
-use crate::domain::objection::Warning;
+use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::overtaking;
+use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -93,6 +94,21 @@ impl StreamQueues {
     /// Whether messages wait behind a row, or they could not be counted.
     pub fn may_have_followers(&self, row: &WorkRow) -> bool {
         self.follower_count(row).is_none_or(|count| count > 0)
+    }
+
+    /// The earlier rows of an outbox row's store call that are postponed. The service doesn't make it
+    /// wait for those.
+    fn postponed_in_same_call(&self, row: &WorkRow) -> Vec<&QueuedRow> {
+        let queue = self.queue_of(row).unwrap_or_default();
+        let Some(own) = queue.iter().find(|it| it.message_id == row.message_id) else {
+            return Vec::new();
+        };
+        let ahead = queue
+            .iter()
+            .filter(|it| it.place == own.place && it.sort_key() < own.sort_key());
+        ahead
+            .filter(|it| it.blocks && row.table == WorkTable::Outbox)
+            .collect()
     }
 
     /// How many messages wait behind a row, if they were counted.
@@ -376,4 +392,39 @@ fn describe_next_blocker(blocker: NextBlocker) -> Effect {
 
 fn format_message_count(count: u64) -> String {
     counted(count, "message", "messages")
+}
+
+/// Objects to giving a row a time of its own at which it would overtake the stopped row of its store
+/// call that it is set aside for.
+pub fn object_to_early_times(planned: &mut [PlannedItem<PlannedRow>]) {
+    let changed = planned.iter().filter(|item| item.objections.is_empty());
+    let changed = changed.filter_map(|item| item.facts.as_ref());
+    let new_times = BTreeMap::from_iter(changed.map(|it| (it.row.message_id, it.new_schedule)));
+
+    for item in planned {
+        // A row that becomes due is set aside again.
+        let Some(facts) = item
+            .facts
+            .as_ref()
+            .filter(|it| it.was_set_aside && !it.will_be_due())
+        else {
+            continue;
+        };
+        let ahead = facts.batch.queues.postponed_in_same_call(&facts.row);
+        let is_later = |it: &&QueuedRow| {
+            *new_times.get(&it.message_id).unwrap_or(&it.until) > facts.new_schedule
+        };
+        if let Some(overtaken) = ahead.into_iter().find(is_later) {
+            let message = format!(
+                "It already waits for message {}, and would overtake that one at this time.",
+                overtaken.message_id
+            );
+            let many =
+                "They already wait for earlier messages, and would overtake those at this time.";
+            item.objections.push(
+                Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
+                    .with_plural(many),
+            );
+        }
+    }
 }

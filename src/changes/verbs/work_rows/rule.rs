@@ -5,7 +5,7 @@ use std::rc::Rc;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::followers::StreamQueues;
+use super::followers::{StreamQueues, object_to_early_times};
 use super::{
     WorkRowGuardArgs, find_ended_postponements, is_due, lookup, outage, rows_in_table,
     suggest_command,
@@ -257,6 +257,7 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             .map(|item| item.map_facts(unchanged))
             .collect();
         self.rule.plan(tx, &mut planned).await?;
+        object_to_early_times(&mut planned);
         find_ended_postponements(tx, &mut planned, R::ACTION == ChangeAction::Promote).await?;
 
         if R::ACTION.runs_messages() && !has_live_instance {

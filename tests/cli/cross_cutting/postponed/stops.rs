@@ -430,13 +430,50 @@ async fn a_stream_park_says_what_it_has_not_stopped(db: TestDatabase) {
 
     for (actor, selection) in [(ME, letter.to_string()), (COLLEAGUE, "--all".to_owned())] {
         let replay = format!("replay {selection} --allow-unknown-order");
-        change(&db, actor, &replay)
-            .expect_status(6)
-            .assert_stdout_contains("parked by");
+        let refused = change(&db, actor, &replay).expect_status(6);
+        refused.assert_stdout_contains("parked by");
+        assert!(!refused.stderr.contains("--all --allow"), "{refused:?}");
     }
     operation(
         &db,
         COLLEAGUE,
         &format!("replay {letter} --allow-unknown-order"),
     );
+}
+
+#[suite::test(any_era)]
+async fn an_undo_does_not_run_ahead_of_a_colleagues_stream_park(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let head = db
+        .insert(Row::outbox().stream(stream).at("-2m").failed("timeout"))
+        .await;
+    db.insert(Row::outbox().stream(stream).at("-1m")).await;
+    operation(&db, ME, &format!("promote {head} --generation 1"));
+    operation(&db, COLLEAGUE, &format!("stream park {stream}"));
+
+    let refused = change(&db, ME, "undo --allow-unknown-order").expect_status(6);
+    refused.assert_stdout_contains(&format!("parked by {COLLEAGUE}"));
+    assert_eq!(count_queued(&db).await, 1);
+}
+
+#[suite::test(any_era)]
+async fn a_time_does_not_let_a_message_overtake_the_park_of_its_store_call(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let head = db.insert(Row::outbox().stream(stream)).await;
+    let follower = db.insert(Row::outbox().stream(stream)).await;
+    db.execute("UPDATE wh_outbox SET created_at = now()").await;
+    operation(&db, COLLEAGUE, &format!("park {head}"));
+
+    for line in ["park ID --until +1h", "retry ID --at +1h"] {
+        change(&db, ME, &line.replace("ID", &follower.to_string())).expect_status(6);
+    }
+    change(&db, ME, "park --all --until +1h").expect_status(3);
+    assert_eq!(schedule(&db, follower).await, "infinity");
+
+    operation(
+        &db,
+        COLLEAGUE,
+        &format!("park {head} {follower} --until +1h"),
+    );
+    assert_eq!(schedule(&db, follower).await, schedule(&db, head).await);
 }
