@@ -117,17 +117,8 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
             .find(|lane| lane["message_id"] == json!(id))
             .cloned();
 
-        let dry_run = run_change(
-            &db,
-            0,
-            &[
-                "unpark",
-                &text(id),
-                "--reset-attempts",
-                "--include-postponed",
-                "--dry-run",
-            ],
-        );
+        let flags = ["--reset-attempts", "--include-postponed", "--dry-run"];
+        let dry_run = run_change(&db, 0, &[&["unpark", &text(id)], &flags[..]].concat());
         let restores_schedule = first_item(&dry_run)["message"]
             .as_str()
             .unwrap()

@@ -80,6 +80,10 @@ pub async fn find(
     if restores_row {
         queries.push(instances::list_query(tx));
     }
+    if settings.method == UndoMethod::ReinsertRow {
+        let streams = chosen.iter().flatten().filter_map(|done| done.stream_id);
+        queries.push(parks::parked_streams_query(tx, &Vec::from_iter(streams)));
+    }
     if matches!(settings.action, ChangeAction::Hold | ChangeAction::Promote) {
         let letters = chosen
             .iter()

@@ -92,6 +92,34 @@ impl ParkVerb {
     }
 }
 
+impl ParkRule {
+    /// Objects or warns if the service will dead-letter the row when its park ends.
+    fn check_attempts(&self, item: &mut PlannedItem<PlannedRow>, until: Instant, tx: &ReadTx<'_>) {
+        let Some(PlannedRow { row, batch, .. }) = &item.facts else {
+            return;
+        };
+
+        if let Some(warning) = attempt_limit::parked_past_limit_warning(row, tx.capabilities()) {
+            let promote = work_rows::suggest_command("promote", row.message_id, batch.table);
+            let message = format!(
+                "{} Use {promote} to hold it as a dead letter instead.",
+                warning.about_one
+            );
+            item.objections.push(Objection::unless(
+                attempt_limit::RESET_ATTEMPTS,
+                ObjectionCode::PastCap,
+                message,
+            ));
+        } else if until != Instant::Infinity && !self.reset.reset_attempts {
+            item.warnings.extend(attempt_limit::at_limit_warning(
+                row,
+                DEFAULT_MAX_ATTEMPTS,
+                tx.capabilities(),
+            ));
+        }
+    }
+}
+
 impl WorkRowRule for ParkRule {
     const ACTION: ChangeAction = ChangeAction::Park;
 
@@ -209,26 +237,7 @@ impl WorkRowRule for ParkRule {
                 .extend(work_rows::object_if_state_missing(row, batch.table));
             item.objections.extend(work_rows::object_if_coalescing(row));
 
-            if let Some(warning) = attempt_limit::parked_past_limit_warning(row, tx.capabilities())
-            {
-                let promote = work_rows::suggest_command("promote", row.message_id, batch.table);
-                let message = format!(
-                    "{} Use {promote} to hold it as a dead letter instead.",
-                    warning.about_one
-                );
-                item.objections.push(Objection::unless(
-                    attempt_limit::RESET_ATTEMPTS,
-                    ObjectionCode::PastCap,
-                    message,
-                ));
-            } else if until != Instant::Infinity && !self.reset.reset_attempts {
-                item.warnings.extend(attempt_limit::at_limit_warning(
-                    row,
-                    DEFAULT_MAX_ATTEMPTS,
-                    tx.capabilities(),
-                ));
-            }
-
+            self.check_attempts(item, until, tx);
             retention::check(item, retention);
         }
         Ok(())

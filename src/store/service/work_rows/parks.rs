@@ -266,9 +266,7 @@ pub async fn find_parked_streams(
 ) -> Result<BTreeMap<Uuid, Vec<Postponement>>> {
     let mut parks: BTreeMap<Uuid, Vec<Postponement>> = BTreeMap::new();
     if !streams.is_empty() {
-        let query = statement(IN_STREAMS)
-            .param("streams", streams)
-            .param("service", tx.service());
+        let query = parked_streams_query(tx, streams);
         let rows: Vec<(Uuid, Option<Json<Postponement>>)> =
             tx.fetch_all(ERROR_CONTEXT, query).await?;
         for (stream, park) in rows {
@@ -276,6 +274,13 @@ pub async fn find_parked_streams(
         }
     }
     Ok(parks)
+}
+
+/// The query behind [`find_parked_streams`], for prefetching.
+pub fn parked_streams_query(tx: &ReadTx<'_>, streams: &[Uuid]) -> Statement {
+    statement(IN_STREAMS)
+        .param("streams", streams)
+        .param("service", tx.service())
 }
 
 const ERROR_CONTEXT: &str = "look up who parked the rows";

@@ -62,7 +62,7 @@ async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: Test
     assert_eq!(
         output
             .stdout
-            .contains(&format!("`whizbang replay {id} --reason '..'`")),
+            .contains(&format!("`whizbang replay {id} --actor ana --reason '..'`")),
         !stays,
         "{output:?}"
     );
