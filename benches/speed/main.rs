@@ -13,7 +13,7 @@
 //! that read every row (see [`large`]). `fleet` measures only ten databases at once, and
 //! `watch` only the triage screen. `year` simulates a year of jobs (see [`year`]). `baseline`
 //! compares two builds (see [`baseline`]). `outage` measures how commands scale on the data of an
-//! outage (see [`outage`]).
+//! outage (see [`outage`]). `waves` times a replay in waves beside a worker (see [`waves`]).
 //!
 //! `WHIZBANG_BENCH_ROWS` (1,000,000) sets the number of outbox rows. There are a tenth as many dead
 //! letters and streams.
@@ -33,6 +33,7 @@ mod tables;
 mod terminal;
 mod tls;
 mod watch;
+mod waves;
 mod year;
 
 use std::time::Instant;
@@ -68,6 +69,9 @@ fn main() {
     }
     if words.iter().any(|word| word == "watch") {
         return watch::run();
+    }
+    if words.iter().any(|word| word == "waves") {
+        return waves::run();
     }
     if words.iter().any(|word| word == "year") {
         return year::run();

@@ -33,9 +33,9 @@ use crate::error::Result;
 use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::session::context::{ChangeRoute, Context};
 use crate::settings::Sourced;
-use crate::store::operator::bulk::MemberSelection;
+use crate::store::operator::bulk::{MemberClaim, MemberSelection};
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::{AuditedTx, CommitMode, OperationResult, OperationSpec, ReadTx};
+use crate::store::{AuditedTx, CommitMode, OperationResult, OperationSpec, ReadTx, TxDecision};
 
 /// One kind of change, such as replay or park.
 #[allow(
@@ -178,9 +178,10 @@ pub trait Verb {
 pub async fn apply_as_part(
     context: &mut Context<'_>,
     verb: &dyn any_verb::AnyVerb,
-    ids: Vec<Uuid>,
+    members: &MemberClaim,
     parent: &OperationSpec,
 ) -> Result<OperationResult> {
+    let ids = &members.ids;
     let mut spec = OperationSpec {
         operation_id: Uuid::now_v7(),
         action: verb.action(),
@@ -193,11 +194,15 @@ pub async fn apply_as_part(
     };
     spec.actor.parent_operation = Some(parent.operation_id);
 
-    let work = async |tx: &mut AuditedTx<'_>| items::change_all(tx, verb, &ids).await;
-    context
+    let work = async |tx: &mut AuditedTx<'_>| {
+        let outcomes = items::change_all(tx, verb, members).await?;
+        Ok(TxDecision::Done(members.ordinals.clone(), outcomes))
+    };
+    let result = context
         .store
-        .run_operation(&spec, CommitMode::Apply, work)
-        .await
+        .start_operation(&spec, CommitMode::Apply, work)
+        .await?;
+    result.into_done()
 }
 
 /// Builds the specification of a new operation, which selects nothing yet.

@@ -201,6 +201,11 @@ impl<F: ItemFilter> SelectionArgs<F> {
         }
     }
 
+    /// Whether `--all` or any condition other than the table was given.
+    pub fn has_filter(&self) -> bool {
+        self.all || !self.filter.conditions_by_flag().is_empty()
+    }
+
     /// Makes the change hold all selected dead letters first, so that the service can't recover
     /// one before the change reaches it.
     pub fn enable_reservation(&mut self) {
@@ -265,8 +270,9 @@ impl<F: ItemFilter> SelectionArgs<F> {
         }
 
         if has_filter || all {
-            let example =
-                command!("dlq list --type 'Orders.*' --status undecided --limit 100 -o ids");
+            let example = command!(
+                "dlq list --type 'Orders.*' --status undecided --sort oldest --limit 100 -o ids"
+            );
             return Err(Error::usage("ids can't be combined with a filter")
                 .hint(format!("pipe in the ids from a filtered list: {example}")));
         }

@@ -324,7 +324,8 @@ fn run_on_database(
         }
 
         let is_dry_run = invocation.has(Flag::DryRun) && !production::runs_steps(invocation);
-        let conclusion = command.run(context).await?;
+        let run = async |context: &mut Context<'_>| command.run(context).await;
+        let conclusion = crate::commands::demo::run_beside_worker(context, run).await?;
         if is_dry_run {
             production::name_target(context).await;
         }

@@ -3,20 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
-use serde_json::Value;
 use uuid::Uuid;
 
 use crate::changes;
 use crate::changes::engine::declined::MAX_SUGGESTED_IDS;
 use crate::changes::selection::SelectionArgs;
-use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb, warn_about_left_behind};
+use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb, WavesFlag, warn_about_left_behind};
 use crate::commands::operation::watch::OperationWatchArgs;
-use crate::domain::change::ChangeAction;
+use crate::commands::operation::waves::note_all_left;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::runbook::worst_exit_status;
 use crate::domain::status_filter::StatusFilter;
 use crate::domain::tables::SourceTable;
-use crate::error::{Error, Result};
+use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::reason::ChangeArgs;
 use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
@@ -38,6 +37,8 @@ pub struct ReplayArgs {
     #[command(flatten)]
     options: ReplayOptions,
     #[command(flatten)]
+    waves: WavesFlag,
+    #[command(flatten)]
     change: ChangeArgs,
 }
 
@@ -53,7 +54,7 @@ impl ReplayArgs {
 
         let options = ReplayOptions {
             table: self.selection.table(),
-            is_one_per_second: self.is_one_per_second(),
+            waves: self.waves,
             ..self.options.including_outage()
         };
         let mut replay = ReplayVerb::new(options, &context.settings)?;
@@ -75,6 +76,10 @@ impl ReplayArgs {
         if replay.may_leave_letters_behind() {
             warn_about_left_behind(context, &conclusion).await;
         }
+        // Whoever repeats a replay that was killed finds nothing to do.
+        if conclusion.operation_id.is_none() && conclusion.status == ExitStatus::Ok {
+            note_all_left(context).await;
+        }
         let is_sample = conclusion.preview_counts.is_some_and(|it| it.is_estimated);
         warn_about_retries(context, &replay.retried_anyway.take(), is_sample, filter);
 
@@ -95,12 +100,6 @@ impl ReplayArgs {
         }
 
         Ok(conclusion)
-    }
-
-    fn is_one_per_second(&self) -> bool {
-        let pace = &self.selection.bulk.pace;
-        pace.resolve(ChangeAction::Replay, &Value::Null)
-            .is_ok_and(|pace| pace.parameters()["rate"] == 1)
     }
 }
 

@@ -14,7 +14,7 @@ use crate::changes::engine::declined::HOLD_KEY;
 use crate::changes::engine::preview::Preview;
 use crate::changes::selection::PostponedArgs;
 use crate::changes::verbs::guards::rerun::RerunGuard;
-use crate::changes::verbs::undo::{UndoSettings, UndoVerb, check_undoable};
+use crate::changes::verbs::undo::{UndoPurpose, UndoSettings, UndoVerb, check_undoable};
 use crate::changes::{self, SelectedItems};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::ItemOutcome;
@@ -152,7 +152,7 @@ impl UndoArgs {
                 max_attempts: self.max_attempts,
                 break_at_most_once: self.break_at_most_once,
                 rerun: self.rerun,
-                is_release_of_repair: false,
+                purpose: UndoPurpose::Requested,
             },
             context,
         )?;

@@ -13,6 +13,7 @@ use uuid::Uuid;
 use super::database::DemoDatabase;
 use super::incident::SCHEMA;
 use super::worker::Worker;
+use crate::domain::replay::waves::MARK_OFFSET;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
@@ -118,6 +119,42 @@ pub async fn work(
             "the demo server is not responding",
         )),
     }
+}
+
+/// Sends the messages that later waves wait for, until `should_stop` returns true. The rest of the incident
+/// stays as it is.
+pub async fn send_waves(database: &DemoDatabase, should_stop: impl Fn() -> bool) -> Result<()> {
+    let mut connection = connect(database).await?;
+    let instance = sqlx::query_scalar("SELECT instance_id FROM wh_service_instances LIMIT 1");
+    let instance = instance
+        .fetch_one(&mut connection)
+        .await
+        .map_err(worker_error)?;
+    let generation = sqlx::query_scalar(READ_GENERATION).fetch_one(&mut connection);
+    let generation: String = generation.await.map_err(worker_error)?;
+    let mut worker = Worker::new(connection, instance, WORKER_SHAPE, &generation);
+
+    while !should_stop() {
+        let round = async {
+            let ids: Vec<Uuid> = sqlx::query_scalar(include_str!("sql/claim_waves.sql"))
+                .bind(instance)
+                .bind(MARK_OFFSET.as_secs_f64())
+                .fetch_all(worker.connection())
+                .await?;
+            process_batch(
+                &mut worker,
+                WorkTable::Outbox,
+                &ids,
+                &mut WorkerTally::default(),
+            )
+            .await
+        };
+        match round.await {
+            Err(error) if !is_contention(&error) => return Err(worker_error(error)),
+            _ => sleep(IDLE_SLEEP).await,
+        }
+    }
+    Ok(())
 }
 
 async fn run_rounds(

@@ -28,6 +28,9 @@ pub struct ReplayRecord<'a> {
     /// The application's time, until which the message waits again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kept_schedule: Option<Instant>,
+    /// When it was requeued, if its stream is sent in waves.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub in_waves_since: Option<Instant>,
     pub restored_from: &'a str,
     pub inferred: &'a [&'static str],
     /// The kind of an inbox message, if it was inferred from a real row or event.

@@ -78,8 +78,7 @@ pub fn unstored_event_warning() -> Warning {
 /// The warning about releasing unstored events whose ids don't follow their arrival.
 pub fn stored_by_id_warning() -> Warning {
     const EXPLANATION: &str = "This version of the service stores them by id, permanently. \
-                               `promote --with-followers` and then `replay --rate 1/s` usually \
-                               keeps their order.";
+                               To keep their order, use `promote --with-followers`, and then `replay` until none is skipped.";
     Warning::new(
         format!("The waiting events of its stream may be stored out of order. {EXPLANATION}"),
         format!("The waiting events of their streams may be stored out of order. {EXPLANATION}"),

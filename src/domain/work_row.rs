@@ -9,6 +9,7 @@ use super::claim_window::SET_ASIDE_MARK;
 use super::error_text::is_lasting_rejection;
 use super::failure_reason::FailureReason;
 use super::rejection::BrokerFault;
+use super::replay::waves::MARK_OFFSET;
 use super::status::MessageStatus;
 use super::stream_hold::{ASIDE_HOLD_INSTANCE, HOLD_INSTANCE};
 use super::tables::WorkTable;
@@ -186,9 +187,17 @@ impl WorkRow {
     /// Whether the row was [set aside](super::claim_window), and hasn't been claimed since.
     pub fn has_aside_mark(&self) -> bool {
         match self.instance_id {
-            None => self.lease_expiry == Some(SET_ASIDE_MARK),
+            None => self.lease_expiry == Some(SET_ASIDE_MARK) || self.is_in_wave(),
             Some(holder) => holder == ASIDE_HOLD_INSTANCE,
         }
+    }
+
+    /// Whether it was set aside as a later [wave](super::replay::waves) of a replay.
+    pub fn is_in_wave(&self) -> bool {
+        let mark = self
+            .scheduled_for
+            .map(|time| time.saturating_sub(MARK_OFFSET));
+        self.instance_id.is_none() && mark.is_some() && self.lease_expiry == mark
     }
 
     /// The schedule, unless the row only has that of the message it waits for.

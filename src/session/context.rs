@@ -176,12 +176,11 @@ impl Context<'_> {
     }
 
     /// Call this before waiting for the service, because the demo's doesn't run by itself.
-    pub fn note_if_demo_is_idle(&mut self) {
+    pub fn start_demo_service(&mut self) {
         if self.settings.is_demo() {
-            let work = command!("demo work");
-            let note =
-                format!("The demo's messages run only while {work} runs in another terminal.");
-            self.console.note(&note);
+            self.store.progress().mark_awaiting_service();
+            self.console
+                .note("The demo's service processes all waiting messages meanwhile.");
         }
     }
 

@@ -271,7 +271,7 @@ const CHANGES: [&str; 10] = [
 
 /// The only statements that lock rows in the service's tables. Locking needs the same privileges as
 /// changing.
-const LOCKS: [&str; 7] = [
+const LOCKS: [&str; 8] = [
     "service/writes/replay/lock.sql",
     "service/writes/rows/lock_inbox.sql",
     "service/writes/rows::LOCK",
@@ -279,6 +279,7 @@ const LOCKS: [&str; 7] = [
     "service/writes/set_aside/reschedule.sql",
     "service/writes/set_aside/set_aside.sql",
     "service/writes/stream_holds/hold.sql",
+    "service/writes/waves/hold.sql",
 ];
 
 /// These statements use only ids and values, and none of our records. That way they could become
@@ -336,7 +337,7 @@ fn only_listed_statements_change_or_lock_rows_of_the_service() {
 }
 
 /// The statements that lock or write rows of a work table, or take the image of whole rows.
-const ON_THE_REAL_WORK_TABLES: [&str; 9] = [
+const ON_THE_REAL_WORK_TABLES: [&str; 10] = [
     "operator/images/inbox.sql",
     // These two choose the order of the join that the shape leaves to the planner.
     "service/messages/search/inbox.sql",
@@ -347,6 +348,7 @@ const ON_THE_REAL_WORK_TABLES: [&str; 9] = [
     "service/writes/schedules/states.sql",
     "service/writes/trial::LOOK",
     "service/writes/trial::ROW",
+    "service/writes/waves/hold.sql",
 ];
 
 #[test]

@@ -12,6 +12,7 @@ use sqlx::{AssertSqlSafe, FromRow};
 use uuid::Uuid;
 use whizbang::testing::tables;
 
+use super::command::{Output, Running};
 use super::data::WorkTable;
 use super::database::{SCHEMA, TestDatabase};
 use super::era::Era;
@@ -135,6 +136,16 @@ impl<'d> LivingService<'d> {
             }
         }
         self.instances = instances;
+    }
+
+    /// Works until a command has ended, and then until nothing is left.
+    pub async fn work_beside(&mut self, mut command: Running) -> Output {
+        while command.is_running() {
+            self.work().await;
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        self.work().await;
+        command.wait()
     }
 
     /// Returns the number of rows that have left their queues or failed.

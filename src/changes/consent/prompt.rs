@@ -119,15 +119,14 @@ fn count_all(preview: &Preview) -> String {
 
 /// Names the items that carry no risk. Returns `None` if there are none.
 fn describe_safe_items(preview: &Preview) -> Option<String> {
-    let may_be_out_of_order = preview.has_late_types || preview.may_be_reordered;
     preview
         .has_safe_part()
         .then(|| match preview.ready_at_most() {
             _ if preview.overrides_order() => "those that you have allowed".to_owned(),
-            count if may_be_out_of_order && preview.covers_all_members() => {
+            count if preview.has_late_types && preview.covers_all_members() => {
                 format!("the other {count}")
             }
-            _ if may_be_out_of_order => "the others".to_owned(),
+            _ if preview.has_late_types => "the others".to_owned(),
             _ if !preview.covers_all_members() => "those in order".to_owned(),
             1 => "the 1 in order".to_owned(),
             count => format!("the {count} in order"),

@@ -55,11 +55,26 @@ async fn settle_in_table(
     postponed: &[Uuid],
 ) -> Result<()> {
     let streams: Vec<Uuid> = first_outcomes.keys().copied().collect();
+    let mut moved = move_followers(tx, table, &streams, postponed).await?;
+    for (stream, outcome) in first_outcomes {
+        record(outcome, table, moved.remove(&stream).unwrap_or_default());
+    }
+    Ok(())
+}
+
+/// Sets the followers in these streams aside, or brings them back. `postponed` are the rows that this
+/// transaction has stopped.
+pub(super) async fn move_followers(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    streams: &[Uuid],
+    postponed: &[Uuid],
+) -> Result<BTreeMap<Uuid, MovedFollowers>> {
     // Two changes that each release one of two blockers would both leave the followers aside. Most
     // verbs have this lock already.
-    stream_locks::lock(tx, &streams).await?;
+    stream_locks::lock(tx, streams).await?;
 
-    let followers = set_aside::find_followers(tx, table, &streams, postponed).await?;
+    let followers = set_aside::find_followers(tx, table, streams, postponed).await?;
     let (aside, mut due): (Vec<Follower>, Vec<Follower>) =
         followers.into_iter().partition(|row| row.is_set_aside);
     let blocked_count = due.iter().filter(|row| !row.is_held).count();
@@ -92,11 +107,7 @@ async fn settle_in_table(
     if !resumed.is_empty() {
         wakeups::wake_for_work(tx, table, &resumed).await?;
     }
-
-    for (stream, outcome) in first_outcomes {
-        record(outcome, table, moved.remove(&stream).unwrap_or_default());
-    }
-    Ok(())
+    Ok(moved)
 }
 
 /// Whether `follower_count` followers should be set aside. In the outbox, doing that needlessly is

@@ -282,17 +282,15 @@ pub(super) fn object_to_unexpected_count<F>(planned: &mut [PlannedItem<F>], expe
 }
 
 /// Like [`change`], but all or nothing: an item that cannot be changed causes a conflict (exit code
-/// 6). This is for the steps of a repair, which would otherwise be refused because of that repair.
+/// 6). This is for the steps of an operation that has passed the guards as a whole.
 pub async fn change_all(
     tx: &mut AuditedTx<'_>,
     verb: &dyn super::any_verb::AnyVerb,
-    ids: &[Uuid],
+    members: &MemberClaim,
 ) -> Result<Vec<ItemOutcome>> {
     let overrides = verb.overrides();
     let terms = BatchTerms::new(&overrides, None);
-    let outcomes = verb
-        .change(tx, &MemberClaim::from_ids(ids), terms, OnLocked::Wait)
-        .await?;
+    let outcomes = verb.change(tx, members, terms, OnLocked::Wait).await?;
 
     match outcomes
         .iter()

@@ -46,6 +46,7 @@ pub mod side_effects;
 pub mod stored_plan;
 mod survey;
 mod trial;
+pub mod waves;
 
 use std::borrow::Cow;
 use std::cell::Cell;
@@ -374,13 +375,16 @@ impl<'a> ChangeRun<'a> {
         }
 
         match self.apply_directly(context, consent).await? {
-            DirectResult::Applied(result) => {
+            DirectResult::Applied(mut result, waves) => {
+                let waves = waves.finish(context).await?;
+                waves.correct(&mut result.outcomes);
                 let omitted = OmittedItems {
                     refused_count: 0,
                     vanished_count: self.count_vanished(consent, result.tally().matched()),
                 };
                 let conclusion = self.report(context, &result, consent)?;
-                Ok(omitted.report(context.console, self.action(), conclusion))
+                let conclusion = omitted.report(context.console, self.action(), conclusion);
+                Ok(waves.conclude(context, conclusion))
             }
             DirectResult::TooLarge(plan) => self.apply_plan(context, &plan, consent).await,
             DirectResult::NeedsApprover if !self.action().can_be_planned() => {

@@ -42,8 +42,8 @@ use crate::invocation::suggest::command;
 use crate::output::format::{Format, Layout, NextStep, ReportKind, Screen, Summary};
 use crate::output::terminal::Console;
 use crate::session::context::Context;
-use crate::store::OperationResult;
 use crate::store::operator::bulk::{self, ResultGroup};
+use crate::store::{OperationResult, ReadTx};
 
 /// Human-readable output lists up to this many results individually, whether ids or a filter
 /// selected them.
@@ -421,6 +421,10 @@ pub(super) fn report_run(
         groups,
         tally: stored_tally,
     } = run;
+    let returned = groups
+        .iter()
+        .filter(|it| it.code.as_deref() == Some(ObjectionCode::Returned.name()));
+    let returned_count: u64 = returned.map(|group| group.count.unsigned_abs()).sum();
     let write_result = print_groups(
         context,
         operation,
@@ -431,9 +435,9 @@ pub(super) fn report_run(
         Summary::new(),
     );
 
-    // A step of a runbook doesn't record its skips.
-    let has_recorded_refusals =
-        stored_tally.failed > 0 || stored_tally.skipped > 0 && !context.is_runbook_step();
+    // A step of a runbook doesn't record its skips, and what has returned is recorded as undone.
+    let has_recorded_refusals = stored_tally.failed > 0
+        || stored_tally.skipped > returned_count && !context.is_runbook_step();
 
     let prints_warnings = prints_warnings(context);
     let console = &mut *context.console;
@@ -457,6 +461,28 @@ pub(super) fn report_run(
 
     write_result.map_err(|error| add_change_state(error, operation, stored_tally))?;
     Ok(to_conclusion(operation, stored_tally))
+}
+
+/// Prints the results of a replay from the audit log, with the items that its waves didn't send.
+pub async fn report_with_returned(
+    context: &mut Context<'_>,
+    operation: Uuid,
+    tally: ItemTally,
+    returned: &[ItemOutcome],
+) -> Result<Conclusion> {
+    let read = async |tx: &mut ReadTx<'_>| bulk::fetch_results(tx, operation).await;
+    let mut run = RunResults {
+        action: ChangeAction::Replay,
+        operation: Some(operation),
+        groups: context.store.read_without_service(read).await?,
+        tally,
+    };
+    run.take_back(returned);
+    let remarks = RunRemarks {
+        done_count: run.tally.done,
+        ..RunRemarks::default()
+    };
+    report_run(context, run, &remarks)
 }
 
 /// Prints the results of an operation from the audit log.
@@ -571,6 +597,17 @@ fn sum_subtotals(groups: &[ResultGroup]) -> Subtotals {
 }
 
 impl RunResults {
+    /// Counts items as skipped that were done, and have been reversed since.
+    pub fn take_back(&mut self, skips: &[ItemOutcome]) {
+        self.tally.done = self.tally.done.saturating_sub(skips.len() as u64);
+        let mut groups = self.groups.iter_mut();
+        if let Some(done) = groups.find(|it| it.result.is(ItemResult::Done) && it.code.is_none()) {
+            done.count -= i64::try_from(skips.len()).unwrap_or(done.count);
+        }
+        self.groups.retain(|group| group.count > 0);
+        self.add_skips(skips);
+    }
+
     /// Adds items that were left out of the operation.
     pub fn add_skips(&mut self, outcomes: &[ItemOutcome]) {
         self.tally.skipped += outcomes.len() as u64;

@@ -52,8 +52,6 @@ pub(super) fn draw_for_many(preview: &Preview, layout: &Layout) -> Screen {
     };
     let ready = if preview.overrides_order() {
         "will run, with the risks that you have allowed"
-    } else if preview.may_be_reordered {
-        "will be requeued, but the service may reorder them"
     } else if preview.has_late_types {
         "are in order, or of types that may arrive late"
     } else if !preview
@@ -121,9 +119,7 @@ pub(super) fn draw_for_few(preview: &Preview) -> Screen {
 
 /// The answer to `?` at the prompt, which is the guide's table in brief.
 pub fn draw_help(preview: &Preview, configuration: &Origin) -> Screen {
-    let (yes, no) = if preview.has_safe_part() && preview.may_be_reordered {
-        ("all", "only the others")
-    } else if preview.has_safe_part() {
+    let (yes, no) = if preview.has_safe_part() {
         ("all", "only those in order")
     } else {
         ("yes", "no")

@@ -26,8 +26,10 @@ use crate::changes::ConfiguredGuards;
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
+use crate::changes::verbs::work_rows::trial::Trial;
 use crate::domain::change::ChangeAction;
 use crate::domain::postponement::Operator;
+use crate::domain::rejection::TRIAL;
 use crate::domain::stop::{INCLUDES_OTHERS, Releaser};
 use crate::error::{Error, Result};
 use crate::flags::recorded::parse_options;
@@ -67,7 +69,9 @@ pub async fn from_plan(
         | ChangeAction::Park
         | ChangeAction::Unpark
         | ChangeAction::Retry
-        | ChangeAction::Release => work_row_verb(spec.action, parameters, author, releaser)?,
+        | ChangeAction::Release => {
+            work_row_verb(context, spec.action, parameters, author, releaser)?
+        }
         action => dead_letter_verb(context, action, parameters, author, releaser)?,
     })
 }
@@ -92,6 +96,7 @@ fn find_planner(context: &Context<'_>, operation: &OperationProgress) -> Result<
 }
 
 fn work_row_verb(
+    context: &Context<'_>,
     action: ChangeAction,
     parameters: &Value,
     author: NoteAuthor,
@@ -114,7 +119,12 @@ fn work_row_verb(
         ChangeAction::Unpark => {
             let attempt_limit = parse_options(parameters)?;
             let guards = WorkRowGuardArgs::from_recorded(parameters)?;
-            Box::new(UnparkVerb::new(releaser, attempt_limit, retention, guards))
+            let verb = UnparkVerb::new(releaser, attempt_limit, retention, guards);
+            if parameters[TRIAL] == true {
+                Box::new(verb.with_trial(Trial::new(context)?))
+            } else {
+                Box::new(verb)
+            }
         }
         ChangeAction::Retry => {
             let at = parse_options::<RetryOptions>(parameters)?.into_future_time()?;

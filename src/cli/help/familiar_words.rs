@@ -75,11 +75,16 @@ pub(super) fn explain_flag(command: &Command, line: &str, flag: &str) -> Vec<Str
         )];
     }
     if flag == "--limit" && has_flag("max-items") && has_flag("all") {
-        let list = if has_flag("status") { "dlq" } else { "poison" };
+        // Each run has to take the next ones, and the earlier messages of a stream first.
+        let list = if has_flag("status") {
+            "dlq list FILTER --status undecided --sort oldest"
+        } else {
+            "poison list FILTER"
+        };
         return vec![
             format!(
                 "to change only N, pipe in their ids: `{} | {line} -`",
-                command!("{list} list FILTER --limit N -o ids").line()
+                command!("{list} --limit N -o ids").line()
             ),
             "to refuse a change of more than N, use `--max-items N`".to_owned(),
         ];

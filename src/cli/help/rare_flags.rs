@@ -20,6 +20,7 @@ const OVERRIDES: &[&str] = &[
     "include-closed-sagas",
     "keep-attempts",
     "max-incarnations",
+    "no-waves",
     "override-disposition",
     "resend",
     "reset-attempts",

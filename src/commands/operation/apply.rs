@@ -5,8 +5,8 @@
 use clap::Args;
 use uuid::Uuid;
 
-use super::remaining;
-use super::show::{fetch_open_operation, inherit_reason, repeat_warnings};
+use super::show::{fetch_operation, inherit_reason, repeat_warnings, require_open};
+use super::{remaining, waves};
 use crate::base::ids::parse_uuid;
 use crate::changes::consent::requirements::DRY_RUN_NOTE;
 use crate::changes::engine::any_verb::AnyVerb;
@@ -55,8 +55,12 @@ impl OperationApplyArgs {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         // Validate `--columns` before changing anything.
         context.console.layout().select_columns(&report::RESULTS)?;
-        let operation = fetch_open_operation(context, self.id).await?;
+        let operation = fetch_operation(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);
+        if waves::are_left(context, self.id, &operation).await? {
+            return waves::resume(context, self.id, &operation, &self.change).await;
+        }
+        let operation = require_open(self.id, operation)?;
 
         let mut change = OneStepChange::for_operation(context, self.id, &operation, &self.change)?;
         let action = change.action();

@@ -4,12 +4,13 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::show::{fetch_open_operation, fetch_operation, inherit_reason, require_open};
+use super::waves;
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk;
 use crate::changes::{OneStepChange, PromptPolicy, check_expected, print_follow_up, report};
 use crate::domain::change::ItemTally;
 use crate::domain::conclusion::Conclusion;
-use crate::error::{ExitStatus, Result};
+use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::sagas::repair::hold;
@@ -46,7 +47,15 @@ impl OperationCancelArgs {
         }
 
         let mut operation = fetch_operation(context, self.id).await?;
-        if !operation.is_stopped_runbook() {
+        let ends_waves = !context.store.is_requester().await?;
+        let has_only_waves = waves::are_left(context, self.id, &operation).await?;
+        if has_only_waves && !ends_waves {
+            let message = "all messages have been requeued, and a requester can't end their waves";
+            let undo = command!("undo {}", self.id);
+            return Err(Error::conflict(message)
+                .hint(format!("request {undo} to take the unsent ones back")));
+        }
+        if !operation.is_stopped_runbook() && !has_only_waves {
             operation = require_open(self.id, operation)?;
         }
         inherit_reason(context, &mut self.change, &operation);
@@ -61,7 +70,22 @@ impl OperationCancelArgs {
                     Some(name) if operation.is_runbook() => {
                         cancel_runbook(context, spec, name).await
                     }
-                    _ => cancel(context, spec).await,
+                    _ => {
+                        let tally = if has_only_waves {
+                            operation.tally()
+                        } else {
+                            cancel(context, spec).await?
+                        };
+                        if ends_waves {
+                            let result = waves::cancel(context, spec).await?;
+                            if result.returned_count() > 0 {
+                                let reported =
+                                    waves::report(context, self.id, tally, &result).await;
+                                return reported.map(|_| ExitStatus::Ok.into());
+                            }
+                        }
+                        report_cancelled(context, spec, tally).await
+                    }
                 },
             )
             .await;
@@ -120,17 +144,17 @@ async fn cancel_runbook(
     Ok(ExitStatus::Ok.into())
 }
 
-async fn cancel(context: &mut Context<'_>, spec: &OperationSpec) -> Result<Conclusion> {
+async fn cancel(context: &mut Context<'_>, spec: &OperationSpec) -> Result<ItemTally> {
     let id = spec.operation_id;
     let actor = bulk::attribution(spec);
     let mut retries = 0;
-    let tally = loop {
+    loop {
         match context.store.cancel_operation(spec, &actor).await {
             // A running chunk can outlast the lock timeout.
             Err(error) if error.status() == ExitStatus::Conflict && retries < MAX_RETRIES => {
                 retries += 1;
             }
-            result => break result?,
+            result => return result,
         }
 
         // Stop retrying if the operation has ended or can no longer be cancelled.
@@ -139,8 +163,15 @@ async fn cancel(context: &mut Context<'_>, spec: &OperationSpec) -> Result<Concl
             .store
             .read_without_service(async |tx| require_no_effect(tx, spec).await)
             .await?;
-    };
+    }
+}
 
+async fn report_cancelled(
+    context: &mut Context<'_>,
+    spec: &OperationSpec,
+    tally: ItemTally,
+) -> Result<Conclusion> {
+    let id = spec.operation_id;
     let reported = report::report_recorded(context, id, &spec.action.into(), tally).await;
     print_follow_up(context.console, spec.action, id, tally);
     if spec.action.is_repair() {

@@ -24,6 +24,8 @@ impl OperationListArgs {
         } else {
             OperationState::OPEN.to_vec()
         };
-        list_operations_in_states(context, states, &self.page).await
+        let status = list_operations_in_states(context, states, &self.page).await?;
+        super::waves::note_all_left(context).await;
+        Ok(status)
     }
 }

@@ -10,6 +10,7 @@ mod remaining;
 pub mod screen;
 pub mod show;
 pub mod watch;
+pub mod waves;
 
 use clap::Subcommand;
 

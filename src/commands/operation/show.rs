@@ -66,6 +66,7 @@ impl OperationShowArgs {
             }
         }
 
+        super::waves::warn_about_unsent(context, id, &operation).await;
         note_changed_paces(context, id, &operation).await?;
         self.note_pruning(context).await?;
         Ok(ExitStatus::Ok)

@@ -64,15 +64,18 @@ impl OperationWatchArgs {
             if !operation.is_open() && !progress.any(|it| self.should_wait_for(it)) {
                 let per_message = false;
                 outcomes::print(context, id, &items, per_message)?;
-                return Ok(if items.iter().any(|item| item.outcome.needs_attention()) {
-                    ExitStatus::Partial
-                } else {
-                    ExitStatus::Ok
-                });
+                let has_returned = super::waves::warn_about_unsent(context, id, &operation).await;
+                return Ok(
+                    if has_returned || items.iter().any(|item| item.outcome.needs_attention()) {
+                        ExitStatus::Partial
+                    } else {
+                        ExitStatus::Ok
+                    },
+                );
             }
 
             if last_progress.is_empty() {
-                context.note_if_demo_is_idle();
+                context.start_demo_service();
             }
             let progress = describe_progress(id, &operation, &items);
             if progress != last_progress {

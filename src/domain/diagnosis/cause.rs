@@ -26,6 +26,8 @@ pub enum WaitCause {
     /// whizbang set the row aside until this time. That is a cause only if it outlasts the rows
     /// ahead of it.
     SetAside(Instant),
+    /// The row is in a later wave of a replay, and goes at this time if nobody renews that.
+    InWave(Instant),
     /// The service parked this at-most-once occurrence when it failed (facts §3.2).
     AtMostOnce { schedule: String },
     /// A live instance is working on the row.
@@ -154,6 +156,7 @@ impl WaitCause {
             Self::RetryScheduled(_) => "retry-scheduled",
             Self::Parked => "parked",
             Self::SetAside(_) => "set-aside",
+            Self::InWave(_) => "in-wave",
             Self::AtMostOnce { .. } => "at-most-once",
             Self::LiveLease { .. } | Self::LateLease { .. } => "live-lease",
             Self::BrokerDown { .. } => "broker-down",
@@ -252,15 +255,16 @@ impl WaitCause {
 
     /// Whether claims skip the row, so that later inbox rows overtake it.
     pub(super) fn is_skipped_by_claims(&self) -> bool {
-        self.is_stalled() || matches!(self, Self::RetryScheduled(_))
+        self.is_stalled() || matches!(self, Self::RetryScheduled(_) | Self::InWave(_))
     }
 
     /// When the row's state will next change without an operator's help, if that is known.
     pub fn next_change_at(&self) -> Option<Instant> {
         match self {
-            Self::RetryScheduled(at) | Self::SetAside(at) | Self::FinishedButScheduled(at) => {
-                Some(*at)
-            }
+            Self::RetryScheduled(at)
+            | Self::SetAside(at)
+            | Self::InWave(at)
+            | Self::FinishedButScheduled(at) => Some(*at),
             Self::Parked | Self::AtMostOnce { .. } => Some(Instant::Infinity),
             Self::LiveLease { expires, .. }
             | Self::LateLease { expires, .. }
@@ -394,6 +398,7 @@ fn is_only_a_symptom(
 fn diagnose_schedule(facts: &RowFacts, at: Instant) -> WaitCause {
     let is_stopped = facts.wait.postponed_as() == Some(PostponementKind::Stopped);
     match (&facts.row.at_most_once_schedule, at) {
+        _ if facts.row.is_in_wave() => WaitCause::InWave(at),
         _ if facts.row.has_aside_mark() => WaitCause::SetAside(at),
         (Some(schedule), _) if is_stopped => WaitCause::AtMostOnce {
             schedule: schedule.clone(),

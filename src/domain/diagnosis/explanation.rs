@@ -29,6 +29,10 @@ pub(super) fn explain_cause(
         WaitCause::Parked => vec![describe_parking(facts, now).unwrap_or_else(|| {
             "it is postponed indefinitely, but whizbang has no record of parking it".to_owned()
         })],
+        WaitCause::InWave(_) => vec![
+            "a replay sends its stream in waves, and hasn't released it yet".to_owned(),
+            "if that replay no longer runs, the rest go at once within two minutes".to_owned(),
+        ],
         WaitCause::SetAside(_) => vec![
             "whizbang set it aside to wait for an earlier message".to_owned(),
             "that message was released without it, probably with SQL or an older version"

@@ -47,6 +47,7 @@ fn label_cause(cause: &WaitCause) -> &'static str {
         WaitCause::RetryScheduled(_) => "scheduled",
         WaitCause::Parked => "parked",
         WaitCause::SetAside(_) => "set aside",
+        WaitCause::InWave(_) => "in a later wave",
         WaitCause::AtMostOnce { .. } => "failed, runs only once",
         WaitCause::LiveLease { .. } => "running",
         WaitCause::LateLease { .. } => "leased, but late",

@@ -147,6 +147,7 @@ pub(super) fn describe_requested_row(
             | WaitCause::Unclaimed(_)
             | WaitCause::AwaitsStreamHead
             | WaitCause::SetAside(_)
+            | WaitCause::InWave(_)
     ) && !has_no_attempts_left(facts, circumstances);
 
     match blocker {
@@ -206,6 +207,9 @@ fn describe_state(
             "is parked and won't be retried automatically".to_owned()
         }
         WaitCause::Parked => "is parked and won't run automatically".to_owned(),
+        WaitCause::InWave(_) => {
+            "waits for its turn, because a replay sends its stream in waves".to_owned()
+        }
         WaitCause::SetAside(_) => "was set aside and left behind, so it needs a retry".to_owned(),
         WaitCause::AtMostOnce { .. } => {
             "failed and won't be retried because it is an at-most-once message".to_owned()

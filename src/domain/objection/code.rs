@@ -113,6 +113,8 @@ pub enum ObjectionCode {
     Moved,
     #[strum(message = "They have run or changed since the operation.")]
     MovedOn,
+    #[strum(message = "Their streams need waves to stay in order, but no instance may claim work.")]
+    NeedsWaves,
     #[strum(message = "The service never retries messages with their failure reason.")]
     NeverRecovered,
     #[strum(message = "Their events were never stored, and this service would not add them.")]
@@ -179,6 +181,8 @@ pub enum ObjectionCode {
     Resolved,
     #[strum(message = "Their streams could not be restored from the archive.")]
     RestoreFailed,
+    #[strum(message = "They are dead letters again, because their waves have ended.")]
+    Returned,
     #[strum(message = "Their sagas have ended or were compensated.")]
     SagaClosed,
     #[strum(message = "Their sagas may be closed.")]

@@ -261,8 +261,6 @@ pub enum WarningKind {
     Foremost,
     /// The item's order is unknown, and the configuration accepts that for its type.
     AllowedToBeLate,
-    /// The item is requeued in order, but the service may sort it by its id.
-    SortedById,
     /// The operator has accepted a loss. The result repeats that, because it looks like a success.
     AcceptedLoss,
 }

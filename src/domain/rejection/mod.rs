@@ -4,7 +4,7 @@ mod way_back;
 
 use uuid::Uuid;
 
-pub use self::way_back::{ParkedLane, ParkedRejection, RejectedMessages};
+pub use self::way_back::{ParkedLane, ParkedRejection, RejectedMessages, TrialMessage};
 use super::change::ChangeAction;
 use super::error_text::LASTING_REJECTION;
 use crate::base::sentences::Sentences;
@@ -18,6 +18,9 @@ pub const RETRY_ADVICE: &str = "Until the broker is fixed, a retry can lose mess
 
 /// What [`park_rejected`] is for.
 pub const PARK_PURPOSE: &str = "protect these messages, unless the broker has been fixed";
+
+/// The key that marks `unpark --trial` in its parameters, and its steps in their selections.
+pub const TRIAL: &str = "trial";
 
 /// The arguments that park the messages with such an error.
 pub fn park_rejected() -> String {

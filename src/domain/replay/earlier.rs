@@ -134,16 +134,6 @@ impl DeadLetterQueues {
             .is_some_and(|&(queue, _)| self.queues[queue].len() > 1)
     }
 
-    /// The dead letters of the queues whose ids don't ascend.
-    pub fn with_ids_out_of_order(&self) -> impl Iterator<Item = Uuid> {
-        self.queues
-            .iter()
-            .filter(|letters| !letters.is_sorted_by_key(|letter| letter.message_id))
-            .flatten()
-            .filter(|letter| letter.queue.table != WorkTable::Perspective)
-            .map(|letter| letter.dead_letter_id)
-    }
-
     /// The dead letter's place among those of its queue, if it has one.
     pub fn rank(&self, dead_letter_id: Uuid) -> Option<usize> {
         self.locations.get(&dead_letter_id).map(|&(_, index)| index)

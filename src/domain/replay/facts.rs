@@ -36,8 +36,9 @@ pub struct ReplayFacts {
     pub placement: StreamPlacement,
     /// The position to store, if the schema has positions and the row does not go last.
     pub position: Option<i64>,
-    /// The service sends by id, and the ids of the stream contradict its order.
-    pub may_be_reordered: bool,
+    /// The service sorts by id, which would reorder its outbox stream, or store this received event
+    /// or an earlier one out of place.
+    pub has_ids_out_of_order: bool,
     /// How often the message was dead-lettered with the same signature in the same generation.
     pub same_error_incarnations: usize,
     /// Those repeats exceed the limit, but the error is transient and only the service has retried

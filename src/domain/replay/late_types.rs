@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use serde_json::Value;
+
 use crate::base::glob::Glob;
 use crate::base::message_type::MessageType;
 use crate::domain::dead_letter::DeadLetter;
@@ -15,19 +17,32 @@ pub const MAY_ARRIVE_LATE: &str = "may_arrive_late";
 pub struct LateTypes(pub Vec<Glob>);
 
 impl LateTypes {
+    /// Restores the list that a replay has recorded.
+    pub fn from_recorded(parameters: &Value) -> Self {
+        let patterns = parameters[MAY_ARRIVE_LATE].as_array().into_iter().flatten();
+        Self(
+            patterns
+                .filter_map(|it| it.as_str()?.parse().ok())
+                .collect(),
+        )
+    }
+
+    pub fn includes(&self, message_type: &str) -> bool {
+        let name = MessageType::new(message_type);
+        let mut patterns = self.0.iter().flat_map(Glob::with_qualified_variants);
+        patterns.any(|pattern| name.matches(&pattern))
+    }
+
     /// Returns what to say instead of asking about the order of `letter`, if its type is listed. A
     /// projection always needs its events in order.
     pub fn allow(&self, letter: &DeadLetter) -> Option<Warning> {
-        let name = MessageType::new(&letter.message_type);
-        let mut patterns = self.0.iter().flat_map(Glob::with_qualified_variants);
-        let is_listed = patterns.any(|pattern| name.matches(&pattern));
-        if !is_listed || letter.source_table.is(WorkTable::Perspective) {
+        if !self.includes(&letter.message_type) || letter.source_table.is(WorkTable::Perspective) {
             return None;
         }
 
         let text = format!(
             "Late delivery of {} is allowed by [[{MAY_ARRIVE_LATE}]].",
-            name.short()
+            MessageType::new(&letter.message_type).short()
         );
         Some(Warning {
             kind: WarningKind::AllowedToBeLate,

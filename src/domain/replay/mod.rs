@@ -13,3 +13,4 @@ pub mod ownership;
 pub mod placement;
 pub mod restore;
 pub mod warnings;
+pub mod waves;

@@ -45,8 +45,6 @@ pub struct ReplayRules {
     pub sorts_by_id: bool,
     /// Whether the failures of an outage are excused from `max_incarnations`.
     pub includes_outage: bool,
-    /// Whether the replay has `--rate 1/s`.
-    pub is_one_per_second: bool,
 }
 
 /// Collects the objections that are specific to a replay, the most serious first.
@@ -546,6 +544,19 @@ pub fn overtaken_objection(placement: StreamPlacement, later: &LaterMessages) ->
     Some(
         Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
             .with_plural("They would run after newer messages that are waiting."),
+    )
+}
+
+/// The objection to a received event that the service would store out of place, because it stores
+/// those that it claims together by their ids (facts §20.5).
+pub fn stored_by_id_objection() -> Objection {
+    Objection::unless(
+        ALLOW_OUT_OF_ORDER,
+        ObjectionCode::OutOfOrder,
+        "The service would store its stream in the order of the ids, permanently. If earlier events are waiting or are replayed now, repeat the replay once they have been stored.",
+    )
+    .with_plural(
+        "The service would store their streams in the order of the ids, permanently. If earlier events are waiting or are replayed now, repeat the replay once they have been stored.",
     )
 }
 

@@ -5,8 +5,7 @@ use super::objections::{ReplayRules, describe_dead_letter};
 use super::order::CursorPosition;
 use super::placement::StreamPlacement;
 use super::restore::ColumnRestoration;
-use crate::base::sentences::Sentences;
-use crate::domain::objection::{Warning, WarningKind};
+use crate::domain::objection::Warning;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
 
@@ -41,9 +40,6 @@ pub fn warnings(
     }
     warnings.extend(closed_dead_letters_warning(facts));
     warnings.extend(changed_position_warning(facts));
-    if facts.may_be_reordered {
-        warnings.push(sorted_by_id_warning(facts, rules));
-    }
 
     match facts.table {
         Some(WorkTable::Outbox) => warnings.extend(unpublishable_id_warning(facts)),
@@ -115,35 +111,6 @@ fn changed_position_warning(facts: &ReplayFacts) -> Option<Warning> {
             ))
         }
         _ => None,
-    }
-}
-
-fn sorted_by_id_warning(facts: &ReplayFacts, rules: ReplayRules) -> Warning {
-    const CAUSE: &str = "This version of the service sorts waiting messages by id.";
-    const ADVICE: &str = "`--rate 1/s` may keep the order.";
-
-    let (one, many) = match facts.table {
-        Some(WorkTable::Outbox) => (
-            "Its stream may be sent out of order.",
-            "Their streams may be sent out of order.",
-        ),
-        _ if facts.details.event.is_none() => (
-            "Its stream may be stored out of order permanently.",
-            "Their streams may be stored out of order permanently.",
-        ),
-        _ => (
-            "Its stream may run out of order.",
-            "Their streams may run out of order.",
-        ),
-    };
-    // The pace of a replay doesn't affect the service's own recovery.
-    let advice = (!facts.is_delegated_to_service && !rules.is_one_per_second).then_some(ADVICE);
-    let explain = |risk| Sentences::from_iter([risk, CAUSE].into_iter().chain(advice));
-
-    let warning = Warning::new(explain(one), explain(many));
-    Warning {
-        kind: WarningKind::SortedById,
-        ..warning
     }
 }
 

@@ -34,6 +34,7 @@ use crate::flags::time::FutureTime;
 use crate::invocation::suggest::command;
 use crate::sagas::activity::is_of_projection;
 use crate::session::context::Context;
+use crate::store::operator::bulk::MemberClaim;
 use crate::store::operator::repairs;
 use crate::store::service::dead_letters;
 use crate::store::service::sagas::messages;
@@ -282,7 +283,7 @@ impl HeldSagaMessages {
             return Ok(());
         }
 
-        let result = apply_as_part(context, verb, ids.to_vec(), parent).await?;
+        let result = apply_as_part(context, verb, &MemberClaim::from_ids(ids), parent).await?;
         let hold = HoldOperation {
             operation: result.operation_id,
             parent: parent.operation_id,
@@ -307,7 +308,7 @@ impl HeldSagaMessages {
                 let settings = settings
                     .ok_or_else(|| Error::bug(format!("'{}' cannot be undone", action.name())))?;
                 let settings = undo::UndoSettings {
-                    is_release_of_repair: true,
+                    purpose: undo::UndoPurpose::ReleaseOfRepair,
                     ..settings
                 };
                 let parent = OperationSpec {
@@ -315,7 +316,7 @@ impl HeldSagaMessages {
                     ..spec.clone()
                 };
                 let verb = UndoVerb::new(settings, context)?;
-                apply_as_part(context, &verb, ids, &parent).await
+                apply_as_part(context, &verb, &MemberClaim::from_ids(&ids), &parent).await
             };
 
             if let Err(error) = release.await {

@@ -23,7 +23,7 @@ pub(super) struct Interruption {
 ///
 /// An in-flight COMMIT and its report are awaited, because the outcome would otherwise be unknown.
 /// The remaining chunks of a bulk operation are not. A repair whose effect has begun may finish,
-/// and a runbook may record its result, unless the operator insists with Ctrl-C.
+/// a runbook may record its result, and a replay may end its waves, unless the operator insists with Ctrl-C.
 pub(super) async fn run_interruptibly<T>(
     command: impl Future<Output = Result<T>>,
     timeout: Option<Duration>,
@@ -57,8 +57,9 @@ pub(super) async fn run_interruptibly<T>(
             .hint("raise `--timeout` or narrow the query"),
     };
 
-    if let Some(UnfinishedWork::RepairInEffect(_) | UnfinishedWork::Runbook(_)) =
-        progress.unfinished()
+    if let Some(
+        UnfinishedWork::RepairInEffect(_) | UnfinishedWork::Runbook(_) | UnfinishedWork::Waves(_),
+    ) = progress.unfinished()
     {
         progress.postpone_stop(error.status());
         tokio::select! {
@@ -98,6 +99,11 @@ pub(super) async fn run_interruptibly<T>(
 fn add_state_hints(error: Error, progress: &ConnectionProgress, operation: Option<Uuid>) -> Error {
     match (progress.unfinished(), operation) {
         (Some(UnfinishedWork::Items(operation)), _) => add_resume_hints(error, operation),
+        (Some(UnfinishedWork::Waves(operation)), _) => error.hint(format!(
+            "the later waves go at once in two minutes, unless you run {} or {}",
+            command!("operation resume {operation}"),
+            command!("operation cancel {operation}")
+        )),
         (Some(UnfinishedWork::Request(id)), _) => {
             let show = command!("operation show {id}");
             let cancel = command!("operation cancel {id}");

@@ -1,5 +1,6 @@
 //! Runs changes in transactions that cannot commit without their audit record.
 
+use serde_json::Value;
 use uuid::Uuid;
 
 use super::bulk::{self, SavedPlan};
@@ -51,6 +52,19 @@ pub enum TxResult<T> {
     /// The policy requires an approver for a change of this size, so it was rolled back. Holds the
     /// refusal.
     NeedsApprover(Error),
+}
+
+impl TxResult<()> {
+    /// The result of work that always performs the whole operation.
+    pub fn into_done(self) -> Result<OperationResult> {
+        match self {
+            Self::Done(result) => Ok(result),
+            Self::NeedsApprover(refusal) => Err(refusal),
+            Self::Planned(..) | Self::RolledBack(()) => {
+                Err(Error::bug("an operation did not complete"))
+            }
+        }
+    }
 }
 
 impl Store {
@@ -112,13 +126,7 @@ impl Store {
             ))
         };
 
-        match self.start_operation(spec, mode, perform).await? {
-            TxResult::Done(result) => Ok(result),
-            TxResult::NeedsApprover(refusal) => Err(refusal),
-            TxResult::Planned(..) | TxResult::RolledBack(()) => {
-                Err(Error::bug("an operation did not complete"))
-            }
-        }
+        self.start_operation(spec, mode, perform).await?.into_done()
     }
 
     /// Runs `work` and commits, or rolls back in a dry run. This writes no audit record, so `work`
@@ -296,6 +304,34 @@ impl Store {
         self.progress().mark_closed();
 
         committed.map_err(|error| convert_error("record the failure", error))
+    }
+}
+
+impl AuditedTx<'_> {
+    /// Performs and records a step of this operation as an operation of its own. Both commit, or
+    /// neither does.
+    pub async fn run_step(
+        &mut self,
+        action: ChangeAction,
+        selection: Value,
+        parameters: Value,
+        work: impl AsyncFnOnce(&mut Self) -> Result<Vec<ItemOutcome>>,
+    ) -> Result<()> {
+        let mut step = OperationSpec {
+            operation_id: Uuid::now_v7(),
+            action,
+            selection,
+            parameters,
+            ..self.spec.clone()
+        };
+        step.actor.parent_operation = Some(self.operation_id());
+
+        self.switch_to(&step, async |tx| {
+            operations::start(tx, &step).await?;
+            let outcomes = work(tx).await?;
+            operations::conclude(tx, &operations::ordinals(&outcomes), &outcomes).await
+        })
+        .await
     }
 }
 

@@ -48,7 +48,7 @@ pub async fn save_work_rows(
         .param("keys", ids.to_vec())
         .param("table_name", table.name())
         .param("service", tx.service())
-        .param("is_park", tx.action == ChangeAction::Park);
+        .param("is_park", tx.action() == ChangeAction::Park);
 
     tx.execute("save the rows' previous state", record)
         .await

@@ -31,3 +31,4 @@ pub mod service_boundary;
 mod states;
 pub mod undo;
 mod view_log;
+pub mod waves;

@@ -53,10 +53,9 @@ pub struct OperationSpec {
 /// ```
 pub struct AuditedTx<'c> {
     pub(in crate::store) read: ReadTx<'c>,
-    operation_id: Uuid,
-    pub(in crate::store) action: ChangeAction,
+    /// The operation whose rows are being changed.
+    pub(in crate::store) spec: OperationSpec,
     reason_with_ticket: String,
-    parameters: Value,
     /// Whether this transaction has recorded the current value of `parameters`.
     pub(in crate::store) parameters_recorded: bool,
     /// How many savepoints [`try_in_savepoint`](Self::try_in_savepoint) has set.
@@ -106,10 +105,8 @@ impl<'c> AuditedTx<'c> {
 
         Self {
             read,
-            operation_id: spec.operation_id,
-            action: spec.action,
+            spec: spec.clone(),
             reason_with_ticket: spec.reason.clone() + &ticket.unwrap_or_default(),
-            parameters: spec.parameters.clone(),
             parameters_recorded: false,
             savepoint_count: 0,
             mode,
@@ -124,16 +121,16 @@ impl<'c> AuditedTx<'c> {
     }
 
     pub fn operation_id(&self) -> Uuid {
-        self.operation_id
+        self.spec.operation_id
     }
 
     pub fn action(&self) -> ChangeAction {
-        self.action
+        self.spec.action
     }
 
     /// The action with its reason and ticket, on one line.
     pub fn summary(&self) -> String {
-        format!("{}: {}", self.action.name(), self.reason_with_ticket)
+        format!("{}: {}", self.action().name(), self.reason_with_ticket)
     }
 
     pub fn reason_with_ticket(&self) -> &str {
@@ -143,12 +140,12 @@ impl<'c> AuditedTx<'c> {
     /// Replaces the recorded options with their resolved values, such as a time on the server's
     /// clock or a generation that was looked up.
     pub fn resolve_parameters(&mut self, parameters: Value) {
-        self.parameters_recorded &= self.parameters == parameters;
-        self.parameters = parameters;
+        self.parameters_recorded &= self.spec.parameters == parameters;
+        self.spec.parameters = parameters;
     }
 
     pub fn parameters(&self) -> &Value {
-        &self.parameters
+        &self.spec.parameters
     }
 
     /// Marks this transaction as the chunk that starts at item `first_ordinal`.
@@ -193,6 +190,28 @@ impl<'c> AuditedTx<'c> {
     /// Turns the transaction into a dry run.
     pub(in crate::store) fn make_dry_run(&mut self) {
         self.mode = CommitMode::DryRun;
+    }
+
+    /// Runs `work` for another operation, and then returns to this one.
+    pub(in crate::store) async fn switch_to<T>(
+        &mut self,
+        spec: &OperationSpec,
+        work: impl AsyncFnOnce(&mut Self) -> Result<T>,
+    ) -> Result<T> {
+        let own_spec = std::mem::replace(&mut self.spec, spec.clone());
+        let own_chunk = self.chunk.take();
+        let own_ordinals = std::mem::take(&mut self.recorded_ordinals);
+        let parameters_recorded = self.parameters_recorded;
+        self.read.remembered = None;
+        self.forget_prefetched();
+
+        let result = work(self).await;
+
+        self.spec = own_spec;
+        self.chunk = own_chunk;
+        self.recorded_ordinals = own_ordinals;
+        self.parameters_recorded = parameters_recorded;
+        result
     }
 
     /// Runs a statement and returns the number of rows it changed.

@@ -25,6 +25,8 @@ pub enum TxPhase {
 pub enum UnfinishedWork {
     /// An operation of many items.
     Items(Uuid),
+    /// A replay whose later waves wait, and have to return to the dead letters before it stops.
+    Waves(Uuid),
     /// The repair of a saga, which can safely be interrupted.
     Repair(Uuid),
     /// A repair whose effect has begun. Interrupting it could leave the effect half done.
@@ -45,8 +47,10 @@ struct ProgressState {
     backend: Option<Backend>,
     operation: Option<Uuid>,
     unfinished: Option<UnfinishedWork>,
-    /// The exit status of a stop that waits for a repair or a runbook.
+    /// The exit status of a stop that waits for a repair, a runbook or a replay's waves.
     postponed_stop: watch::Sender<Option<ExitStatus>>,
+    /// Whether the command waits for the service to run messages.
+    awaits_service: bool,
     server: Option<ConnectTarget>,
     /// The command's other connections.
     others: Vec<ConnectionProgress>,
@@ -90,6 +94,14 @@ impl ConnectionProgress {
 
     pub fn set_unfinished(&self, unfinished: Option<UnfinishedWork>) {
         self.with_state(|state| state.unfinished = unfinished);
+    }
+
+    pub fn awaits_service(&self) -> bool {
+        self.with_state(|state| state.awaits_service)
+    }
+
+    pub fn mark_awaiting_service(&self) {
+        self.with_state(|state| state.awaits_service = true);
     }
 
     /// Whether the command was told to stop, and may finish its current repair or step first.

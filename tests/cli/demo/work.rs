@@ -5,31 +5,25 @@ use uuid::Uuid;
 use super::{Demo, query_count};
 
 #[suite::test]
-fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
+fn no_command_waits_for_a_worker_that_is_not_running() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
+    let run = |line: &str| demo.run_on_profile(&Vec::from_iter(line.split(' ')));
 
-    let replay = "--profile demo replay --verdict retry --status pending --table outbox \
-                  --canary 2 --reason back --yes";
-    let mut replay = demo.command(&replay.split(' ').collect::<Vec<_>>()).spawn();
-    let mut retried = 0;
-    let mut work = |limit: &[&str]| {
-        let done = demo
-            .run(&[&["demo", "work", "-o", "json"], limit].concat())
-            .expect_status(0)
-            .json();
-        retried += done["data"][0]["retried"].as_i64().unwrap();
-    };
+    let in_waves = run("replay --group 60eb09a6 --max-items 400 --reason back --yes -o json");
+    let summary = &in_waves.json()["summary"];
+    assert_eq!(summary["done"], 160);
+    run(&format!(
+        "operation watch {}",
+        summary["operation_id"].as_str().unwrap()
+    ))
+    .expect_status(0);
 
-    while replay.is_running() {
-        work(&["--for", "1s"]);
-    }
-
-    work(&[]);
-    let replayed = replay.wait();
-    replayed.assert_stderr_contains("canary: no message failed");
-    replayed.assert_stderr_contains("demo work");
-    assert!(retried > 0);
+    demo.run(&["demo", "start", "--fresh"]).expect_status(0);
+    let canary = run(
+        "replay --cause transient --status pending --table outbox --canary 2 --reason back --yes",
+    );
+    canary.assert_stderr_contains("canary: no message failed");
 }
 
 #[suite::test]

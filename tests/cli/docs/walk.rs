@@ -132,7 +132,7 @@ fn the_readme_leads_from_a_clone_to_a_replay_on_ones_own_database() {
 
     let in_demo = ["--profile", "demo", "audit", "list", "--action", "replay"];
     let in_demo = reader.demo.run(&[&in_demo[..], &["-o", "json"]].concat());
-    assert_eq!(in_demo.json()["data"][0]["done"], 1, "{in_demo:?}");
+    assert_eq!(in_demo.json()["data"][0]["done"], 3, "{in_demo:?}");
 
     let replayed = reader.run(
         "psql orders -At -c \"SELECT database_role, (SELECT count(*) FROM wh_outbox)

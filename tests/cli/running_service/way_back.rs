@@ -1,5 +1,7 @@
 //! The screens lead from a rejected publish to an empty outbox, and lose nothing on the way.
 
+use std::collections::BTreeSet;
+
 use uuid::Uuid;
 
 use super::{confirm, die, first_command, run};
@@ -8,7 +10,7 @@ use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::living_service::LivingService;
-use crate::support::message::Message;
+use crate::support::message::{Message, MessageKind};
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
@@ -51,14 +53,18 @@ async fn every_parked_message_arrives_once_and_in_order(db: TestDatabase) {
     let blocked = run(&db, first_command(&run(&db, "overview")));
     screens.add_stderr(&blocked);
     let explained = run(&db, &format!("stream blocked {}", streams[0][1].id));
-    assert_eq!(explained.next_steps(), blocked.next_steps());
+    assert_eq!(explained.next_steps()[..2], blocked.next_steps()[..2]);
     assert!(!explained.stdout.contains("Retries will fail"));
 
-    for (step, sent_count) in blocked.next_steps().into_iter().zip([1, 3, 12]) {
+    for (step, sent_count) in blocked.next_steps().into_iter().zip([1, 2]) {
         confirm(&db, step);
         service.run_for(10).await;
         assert_eq!(service.ran.len(), sent_count, "{step}");
     }
+    let blocked = run(&db, "stream blocked");
+    screens.add_stderr(&blocked);
+    confirm(&db, blocked.next_steps()[1]);
+    service.run_for(10).await;
 
     for stream in streams {
         let ids = stream.map(|message| message.id);
@@ -84,43 +90,167 @@ async fn queue_rejected(db: &TestDatabase, destinations: &[&str]) -> Vec<Uuid> {
     ids
 }
 
-#[suite::test(any_era(C, S, EPlus))]
-async fn a_broker_that_is_half_fixed_loses_only_the_trial(db: TestDatabase) {
+#[suite::test(each_era(C, S, EPlus))]
+async fn a_broker_that_is_half_fixed_loses_nothing(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
-    let healthy = queue_rejected(&db, &["orders"]).await;
+    let alone = queue_rejected(&db, &["orders"]).await;
     let long = queue_rejected(&db, &["parcels"; 4]).await;
     let mixed = queue_rejected(&db, &["orders", "parcels", "parcels"]).await;
     let short = queue_rejected(&db, &["parcels"; 2]).await;
     confirm(&db, first_command(&run(&db, "overview")));
+    let mut follow = async |index: usize| {
+        let blocked = run(&db, "stream blocked");
+        change(&db, blocked.next_steps()[index])
+            .run()
+            .expect_status(0);
+        service.work().await;
+        std::mem::take(&mut service.ran)
+    };
 
-    // The exchange for parcels is back without its bindings, so their trial doesn't arrive.
-    let blocked = run(&db, "stream blocked");
-    blocked.assert_stderr_contains("check that it arrives at orders and parcels");
-    confirm(&db, blocked.next_steps()[0]);
-    service.run_for(10).await;
-    service.ran.sort();
-    assert_eq!(service.ran, [healthy, short].concat());
-
-    service.ran.clear();
-    let blocked = run(&db, "stream blocked");
-    for step in &blocked.next_steps()[..2] {
-        confirm(&db, step);
-        service.run_for(10).await;
+    // The exchanges are back without their bindings, so the trial is dropped twice.
+    for _ in 0..3 {
+        assert_eq!(
+            BTreeSet::from_iter(follow(0).await),
+            [mixed[0], short[0]].into()
+        );
+        change(&db, "unpark --trial").run().expect_status(6);
     }
-    assert_eq!(service.ran, [mixed, long].concat());
+
+    let mut rest = follow(1).await;
+    service.run_for(10).await;
+    rest.append(&mut service.ran);
+    for expected in [&alone, &long, &mixed[1..], &short[1..]] {
+        let arrived = rest.iter().filter(|id| expected.contains(id));
+        assert_eq!(Vec::from_iter(arrived.copied()), expected);
+    }
+    assert_eq!(rest.len(), 8);
+    assert!(run(&db, "stream blocked").next_steps().is_empty());
+    run(&db, "audit verify").expect_status(0);
+}
+
+#[suite::test(era(S))]
+async fn a_destination_behind_the_heads_gets_the_next_trial(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut service = LivingService::start(&db).await;
+    let stream = queue_rejected(&db, &["orders", "parcels", "orders"]).await;
+    confirm(&db, first_command(&run(&db, "overview")));
+
+    for (step, sent_count) in [(0, 1), (1, 2), (1, 3)] {
+        let explained = run(&db, &format!("stream blocked {}", stream[2]));
+        let output = confirm(&db, explained.next_steps()[step]);
+        screens.add(&explained);
+        screens.add(&output);
+        service.run_for(10).await;
+        assert_eq!(service.ran, stream[..sent_count]);
+    }
+}
+
+#[suite::test(era(S))]
+async fn a_trial_that_is_refused_or_only_planned_changes_nothing(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let stream = queue_rejected(&db, &["orders"; 2]).await;
+    change(&db, "unpark --trial").run().expect_status(6);
+    confirm(&db, first_command(&run(&db, "overview")));
+
+    change(&db, "unpark --trial --all").run().expect_status(2);
+    change(&db, "unpark --trial --actor colleague")
+        .run()
+        .expect_status(6);
+    run(&db, "unpark --trial --dry-run").expect_status(0);
+    let plan = run(&db, "unpark --trial --plan-only --reason r -o json").expect_status(0);
+    service.run_for(10).await;
+    assert!(service.ran.is_empty());
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
+            .await,
+        0
+    );
+
+    let plan = plan.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    change(&db, &format!("operation apply {plan}"))
+        .run()
+        .expect_status(0);
+    service.run_for(10).await;
+    assert_eq!(service.ran, stream[..1]);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
+            .await,
+        1
+    );
+}
+
+#[suite::test(era(S))]
+async fn a_dead_command_ahead_of_the_trial_is_replayed_as_suggested(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let stream = Uuid::now_v7();
+    let messages = [1, 2].map(|number| Message::new(MessageKind::Command, stream, number));
+    for message in &messages {
+        message.send(&db).await;
+    }
+    let mut worker = Worker::start(&db).await;
+    die(&mut worker, &messages[0]).await;
+    worker
+        .fail(WorkTable::Outbox, messages[1].id, NO_EXCHANGE)
+        .await;
+    worker.crash().await;
+    confirm(&db, first_command(&run(&db, "overview")));
+
+    change(&db, "unpark --trial").run().expect_status(6);
+    // The first replay doesn't arrive, so the next screen offers to repeat it.
+    for index in [0, 0, 1] {
+        change(&db, run(&db, "stream blocked").next_steps()[index])
+            .run()
+            .expect_status(0);
+        service.work().await;
+    }
+    assert_eq!(service.ran, [0, 0, 1].map(|index| messages[index].id));
+}
+
+#[suite::test(era(S))]
+async fn the_next_shift_finishes_a_trial_once_it_has_left(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let stream = queue_rejected(&db, &["orders"; 2]).await;
+    queue_rejected(&db, &["orders"; 3]).await;
+    confirm(&db, first_command(&run(&db, "overview")));
+    for action in ["park", "promote", "replay"] {
+        let policy = change(&db, &format!("policy set {action} --over 0")).by_owner();
+        policy.run().expect_status(0);
+    }
+    let steps = || {
+        let next_shift = Whizbang::new(&db).env("WHIZBANG_ACTOR", "colleague");
+        let blocked = next_shift.args(["stream", "blocked"]).run();
+        Vec::from_iter(blocked.next_steps().into_iter().map(str::to_owned))
+    };
+    let follow = |step: &str| {
+        change(&db, step)
+            .env("WHIZBANG_ACTOR", "colleague")
+            .run()
+            .expect_status(0)
+    };
+
+    follow(&steps()[0]);
+    assert_eq!(steps()[0], format!("message show {}", stream[0]));
+    assert!(!steps().concat().contains("unpark"));
+
+    service.work().await;
+    follow(&steps()[1]);
+    service.run_for(10).await;
+    assert_eq!(service.ran.len(), 5);
 }
 
 #[suite::test(era(S))]
 async fn the_park_on_the_screen_of_one_stream_leads_to_the_trial_too(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let long = queue_rejected(&db, &["parcels"; 4]).await;
-    let short = queue_rejected(&db, &["parcels"]).await;
+    queue_rejected(&db, &["parcels"]).await;
 
     let explain = format!("stream blocked {}", long[0]);
     confirm(&db, run(&db, &explain).next_steps()[0]);
 
-    let trial = format!("unpark {} --table outbox --allow-lossy", short[0]);
-    assert_eq!(run(&db, &explain).next_steps()[0], trial);
+    assert_eq!(run(&db, &explain).next_steps()[0], "unpark --trial");
 }
 
 #[suite::test(quick, era(S))]
@@ -143,14 +273,7 @@ async fn the_way_back_follows_the_park_of_later_failures(db: TestDatabase) {
     screens.add_stderr(&blocked);
     let steps = blocked.next_steps();
     let verbs = steps.iter().map(|step| step.split(' ').next().unwrap());
-    assert_eq!(
-        Vec::from_iter(verbs),
-        ["park", "replay", "unpark", "unpark"]
-    );
-    assert_eq!(
-        steps[3],
-        format!("unpark {} --table outbox --allow-lossy", rest[0])
-    );
+    assert_eq!(Vec::from_iter(verbs), ["park", "replay", "unpark"]);
     for id in [trial[0], late[0]] {
         assert_eq!(
             run(&db, &format!("stream blocked {id}")).next_steps(),
@@ -160,7 +283,7 @@ async fn the_way_back_follows_the_park_of_later_failures(db: TestDatabase) {
 }
 
 #[suite::test(era(S))]
-async fn the_trial_warns_once_and_says_when_it_is_due(db: TestDatabase) {
+async fn an_unpark_warns_once_and_says_when_it_is_due(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
     let head = queue_rejected(&db, &["orders"; 2]).await[0];
@@ -168,7 +291,7 @@ async fn the_trial_warns_once_and_says_when_it_is_due(db: TestDatabase) {
     queue_rejected(&db, &["parcels"]).await;
     confirm(&db, first_command(&run(&db, "overview")));
 
-    let unparked = confirm(&db, run(&db, "stream blocked").next_steps()[0]);
+    let unparked = confirm(&db, "unpark --table outbox --all --allow-lossy");
 
     let (_, result) = unparked.stdout.split_once("[y/N]").unwrap();
     assert!(result.contains("be due in "), "{result}");
@@ -195,14 +318,16 @@ async fn a_stream_with_a_colleagues_park_is_left_out(db: TestDatabase) {
     let blocked = run(&db, "stream blocked");
     assert!(!blocked.stderr.contains("parcels"), "{blocked:#?}");
     assert!(!blocked.stderr.contains("the rest"), "{blocked:#?}");
-    confirm(&db, blocked.next_steps()[0]);
+    let trial = confirm(&db, blocked.next_steps()[0]);
+    service.run_for(10).await;
+    confirm(&db, trial.next_steps()[1]);
     service.run_for(10).await;
 
     assert_eq!(service.ran, free);
     run(&db, "check rejected-publishes").expect_status(0);
     blocked.assert_stderr_contains("leave out 2 streams");
     let explained = run(&db, &format!("stream blocked {}", ahead[0]));
-    explained.assert_stderr_contains("3 messages, and check that all arrive at orders and parcels");
+    explained.assert_stderr_contains("after the fix, send a trial");
 }
 
 #[suite::test(era(S))]

@@ -10,6 +10,7 @@ use super::pacer::{ChunkLimits, EarlyStop, Pacer, PacerStep, Resumption};
 use super::second_connection::SecondConnection;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
 use crate::changes::engine::locks::OnLocked;
+use crate::changes::engine::waves::{WaveFeed, Waves};
 use crate::changes::report::remarks::RunRemarks;
 use crate::changes::report::totals::{groups_from_totals, warn_about_missing_details};
 use crate::changes::report::{RunResults, report_run};
@@ -45,7 +46,9 @@ pub async fn apply(
     unrecorded_skips: &[ItemOutcome],
 ) -> Result<Conclusion> {
     let operation = spec.operation_id;
+    let mut waves = Waves::new(context, spec, &verb.parameters());
     let chunks = OperationChunks {
+        waves: waves.feed.clone(),
         verb,
         terms,
         spec,
@@ -57,9 +60,11 @@ pub async fn apply(
         .store
         .progress()
         .set_unfinished(Some(UnfinishedWork::Items(operation)));
-    let summary = apply_on_all_connections(context, &chunks, pace)
-        .await
-        .map_err(|error| with_resume_hints(error, operation))?;
+    let summary = apply_on_all_connections(context, &chunks, pace, &mut waves).await;
+    // Whatever has stopped the chunks, the messages that they have requeued must keep their order.
+    let waves = waves.finish(context).await;
+    let mut summary = summary.map_err(|error| with_resume_hints(error, operation))?;
+    let waves = waves?;
     context.store.progress().set_unfinished(None);
     context.update_layout();
 
@@ -79,6 +84,8 @@ pub async fn apply(
         tally: summary.tally,
     };
     run.add_skips(unrecorded_skips);
+    run.take_back(&waves.to_outcomes());
+    summary.remarks.done_count = summary.remarks.done_count.saturating_sub(waves.own_count);
     // How to continue matters more than the usual next steps.
     if let Some(stop) = &summary.early_stop {
         suggest_after_stop(context.console, operation, stop);
@@ -93,7 +100,7 @@ pub async fn apply(
             context.console.warn(&text);
         }
     }
-    conclusion
+    Ok(waves.conclude(context, conclusion?))
 }
 
 /// Adds the pace to the record of each chunk, because flags can override the one in the plan.
@@ -129,16 +136,20 @@ async fn apply_on_all_connections(
     context: &mut Context<'_>,
     chunks: &OperationChunks<'_>,
     pace: BulkPace,
+    waves: &mut Waves,
 ) -> Result<ChunkSummary> {
     let tally = fetch_tally(context, chunks.spec.operation_id).await?;
+    if tally.done > 0 {
+        waves.take_over(context).await?;
+    }
     let second = SecondConnection::default();
     if !chunks.verb.supports_concurrency() || pace != BulkPace::default() {
-        return apply_chunks(context, chunks, pace, tally, &second).await;
+        return apply_chunks(context, chunks, pace, tally, &second, waves).await;
     }
 
     let second_store = context.store.new_connection();
     let first = async {
-        let summary = apply_chunks(context, chunks, pace, tally, &second).await;
+        let summary = apply_chunks(context, chunks, pace, tally, &second, waves).await;
         second.stop();
         summary
     };
@@ -175,6 +186,7 @@ pub(super) struct OperationChunks<'a> {
     terms: BatchTerms<'a>,
     spec: &'a OperationSpec,
     attribution: Attribution,
+    waves: WaveFeed,
     pub size: u32,
 }
 
@@ -193,10 +205,12 @@ impl OperationChunks<'_> {
         remarks: &mut RunRemarks,
     ) -> Result<Option<ChunkResult>> {
         let mut chunk_remarks = RunRemarks::default();
+        let mut in_waves = Vec::new();
         let work = async |tx: &mut AuditedTx<'_>, claim: &MemberClaim| {
             let terms = self.terms;
             let outcomes = self.verb.change(tx, claim, terms, on_locked).await?;
             chunk_remarks = RunRemarks::from_outcomes(&outcomes);
+            in_waves = self.waves.announce(&outcomes);
             Ok(outcomes)
         };
 
@@ -206,6 +220,7 @@ impl OperationChunks<'_> {
         // Only a committed chunk has a tally.
         if chunk.as_ref().is_some_and(|chunk| chunk.tally.is_some()) {
             remarks.merge(chunk_remarks);
+            self.waves.add_committed(in_waves);
         }
 
         Ok(chunk)
@@ -226,13 +241,14 @@ async fn apply_chunks(
     pace: BulkPace,
     tally: ItemTally,
     second: &SecondConnection,
+    waves: &mut Waves,
 ) -> Result<ChunkSummary> {
     let spec = chunks.spec;
     let total = tally.pending;
     let is_continuation = context
         .prior_consent()
         .is_some_and(|consent| consent.is_continuation);
-    let mut pacer = Pacer::new(pace, spec, is_continuation);
+    let mut pacer = Pacer::new(pace, spec, is_continuation, waves);
     let progress = context
         .console
         .start_progress(spec.action.name(), Some(total));
@@ -323,7 +339,7 @@ impl ChunkScan {
         }
     }
 
-    fn advance(&mut self, chunk: &ChunkResult, pacer: &mut Pacer) {
+    fn advance(&mut self, chunk: &ChunkResult, pacer: &mut Pacer<'_>) {
         self.from = chunk.next_ordinal;
         if let Some(tally) = chunk.tally {
             pacer.advance(self.tally.pending.saturating_sub(tally.pending));

@@ -34,6 +34,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemRow, Plan
 use crate::domain::judgement::Judge;
 use crate::domain::objection::{Objection, Warning, WarningKind};
 use crate::domain::recorded::Recorded;
+use crate::domain::replay::waves::NO_WAVES;
 use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, ALLOW_UNKNOWN_ORDER};
 use crate::domain::tables::{ItemTable, WorkTable};
 use crate::error::Result;
@@ -90,8 +91,6 @@ pub struct Preview {
     pub ready_tables: HashSet<Recorded<ItemTable>>,
     /// Whether some of them may be late, because the configuration allows that for their types.
     pub has_late_types: bool,
-    /// Whether the service may reorder some of them, because it sends by id.
-    pub may_be_reordered: bool,
 }
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -402,9 +401,10 @@ impl Preview {
             if prospect == ItemProspect::Ready {
                 let table = item.target.as_ref().map(|it| it.source_table.clone());
                 self.ready_tables.extend(table);
-                let has_warning = |kind| item.warnings.iter().any(|it| it.kind == kind);
-                self.has_late_types |= has_warning(WarningKind::AllowedToBeLate);
-                self.may_be_reordered |= has_warning(WarningKind::SortedById);
+                self.has_late_types |= item
+                    .warnings
+                    .iter()
+                    .any(|it| it.kind == WarningKind::AllowedToBeLate);
             }
             if let Some(row) = item.target.as_ref().and_then(|target| target.row()) {
                 self.rows.push(PreviewedRow {
@@ -546,7 +546,8 @@ impl Preview {
     /// Whether a flag has made items ready that may run out of order.
     pub fn overrides_order(&self) -> bool {
         let mut overridden = self.overridden.keys();
-        overridden.any(|(_, flag)| [ALLOW_UNKNOWN_ORDER, ALLOW_OUT_OF_ORDER].contains(flag))
+        overridden
+            .any(|(_, flag)| [ALLOW_UNKNOWN_ORDER, ALLOW_OUT_OF_ORDER, NO_WAVES].contains(flag))
     }
 
     /// The key of each kind of warning or effect, and how many items it covers. An estimate covers

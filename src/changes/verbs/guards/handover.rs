@@ -6,7 +6,7 @@
 //!
 //! A *rival* is another dead letter from which the same message could also run.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
@@ -68,7 +68,7 @@ pub async fn check<F: AsRef<ResolvedLetter>>(
     requeue: RequeueTime,
     attempts: RecoveryAttempts,
 ) -> Result<()> {
-    let with_ids_out_of_order = object(tx, planned, requeue, attempts).await?;
+    object(tx, planned, requeue, attempts).await?;
     let rules = tx.capabilities().recovery_rules();
 
     for item in planned {
@@ -76,9 +76,7 @@ pub async fn check<F: AsRef<ResolvedLetter>>(
         if let Some(resolved) = item.facts.as_ref().map(AsRef::as_ref)
             && item.objections.iter().all(|it| it.flag.is_some())
         {
-            let may_be_reordered = tx.capabilities().sorts_by_id()
-                && with_ids_out_of_order.contains(&resolved.letter.dead_letter_id);
-            let risk = describe_recovery_risk(rules, &resolved.letter, may_be_reordered);
+            let risk = describe_recovery_risk(rules, &resolved.letter);
             let step = attempts.next_step(rules, &resolved.letter);
             item.warnings
                 .extend(describe_consequences(rules, resolved, step, risk));
@@ -91,13 +89,13 @@ pub async fn check<F: AsRef<ResolvedLetter>>(
 }
 
 /// Objects to the messages that would run out of order, and adds the objections of
-/// [`add_objections`]. Returns the dead letters whose ids contradict the order of their streams.
+/// [`add_objections`].
 pub async fn object<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
     planned: &mut [PlannedItem<F>],
     requeue: RequeueTime,
     attempts: RecoveryAttempts,
-) -> Result<BTreeSet<Uuid>> {
+) -> Result<()> {
     let rules = tx.capabilities().recovery_rules();
     let requeue = |item: &PlannedItem<F>| {
         let letter = &item.facts.as_ref()?.as_ref().letter;
@@ -110,8 +108,7 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
     let route = RerunRoute::Recovery;
     let history =
         rerun::check_order(tx, planned, route, requeue, unrecovered_dead_letter_id).await?;
-    add_objections(tx, planned, history.letters, attempts).await?;
-    Ok(history.with_ids_out_of_order)
+    add_objections(tx, planned, history.letters, attempts).await
 }
 
 /// Objects to messages that may belong to another service, could run twice, must run at most once,
@@ -477,22 +474,13 @@ fn describe_consequences(
 
 /// Says that the service's retry appends a message to its stream (facts §3.1), and suggests a replay
 /// if that avoids it. An older service does worse, which is refused.
-fn describe_recovery_risk(
-    rules: RecoveryRules,
-    letter: &DeadLetter,
-    may_be_reordered: bool,
-) -> Option<Warning> {
+fn describe_recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> Option<Warning> {
     const RISK: &str = "Recovery by the service loses a message's position in its stream.";
 
     if !rules.follows_message {
         return None;
     }
-    Some(if may_be_reordered {
-        Warning::general(format!(
-            "{RISK} A replay may not keep the order either, because this version sorts waiting \
-             messages by id."
-        ))
-    } else if needs_service_to_requeue(rules, letter) {
+    Some(if needs_service_to_requeue(rules, letter) {
         Warning::general(RISK)
     } else {
         let replay = command!("replay {}", letter.dead_letter_id);

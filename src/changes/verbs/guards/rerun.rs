@@ -41,8 +41,6 @@ pub struct MessageHistory {
     pub letters: ReplayCandidates,
     /// The dead letters of unstored events that have later ones waiting in the inbox.
     pub followed_by_events: BTreeSet<Uuid>,
-    /// The dead letters whose streams would be reordered by sorting on their ids.
-    pub with_ids_out_of_order: BTreeSet<Uuid>,
 }
 
 /// Checks the order of the dead letters that `dead_letter_id_of` picks from the items.
@@ -112,7 +110,6 @@ pub async fn check_order<F>(
     Ok(MessageHistory {
         letters,
         followed_by_events,
-        with_ids_out_of_order: order.with_ids_out_of_order(),
     })
 }
 

@@ -57,7 +57,7 @@ impl Verb for EditVerb {
         tx: &mut ReadTx<'_>,
         batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<ReplayItem>>> {
-        let mut planned = self.replay.plan(tx, batch).await?;
+        let mut planned = self.replay.plan_without_waves(tx, batch).await?;
         object_to_uneditable(&mut planned, tx.capabilities().recovery_rules());
         for item in &mut planned {
             let Some(replay) = &item.facts else { continue };

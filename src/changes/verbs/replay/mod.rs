@@ -12,10 +12,11 @@ mod recording;
 mod retried_anyway;
 mod unknown_ids;
 mod verb;
+mod waves;
 
 pub use edit::{EditVerb, object_to_uneditable};
 pub use left_behind::warn_about_left_behind;
-pub use options::{DEFAULT_MAX_INCARNATIONS, ReplayOptions};
+pub use options::{DEFAULT_MAX_INCARNATIONS, ReplayOptions, WavesFlag};
 pub use order::{StreamOrder, find_earlier_letters};
 pub use preview::{ReplayPreview, preview_replays};
 pub use verb::{ReplayVerb, from_plan};

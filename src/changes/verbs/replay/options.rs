@@ -4,7 +4,7 @@ use clap::Args;
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
-use crate::domain::tables::SourceTable;
+use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::flags::at_least::at_least;
 use crate::flags::recorded::{self, overrides};
@@ -42,6 +42,14 @@ overrides! {
     }
 }
 
+overrides! {
+    #[command(next_help_heading = "Replay")]
+    pub struct WavesFlag {
+        /// Send all messages of a stream at once, even if the service then sorts them by id
+        no_waves = "no-waves",
+    }
+}
+
 #[derive(Args, Clone, Copy, Debug, Default, Serialize, Deserialize)]
 #[command(next_help_heading = "Replay")]
 pub struct ReplayOptions {
@@ -55,10 +63,9 @@ pub struct ReplayOptions {
     #[arg(skip)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub includes_outage: bool,
-    // Whether the replay has `--rate 1/s`. A plan records that with its pace.
     #[arg(skip)]
     #[serde(skip)]
-    pub is_one_per_second: bool,
+    pub waves: WavesFlag,
 
     #[command(flatten)]
     #[serde(skip)]
@@ -99,6 +106,26 @@ impl ReplayOptions {
         }
     }
 
+    /// Returns a message that was promoted in the same transaction. It has never left its place, and
+    /// the `unpark` has judged whether it may run.
+    pub fn for_trial() -> Self {
+        Self {
+            table: Some(WorkTable::Outbox.into()),
+            waves: WavesFlag { no_waves: true },
+            overrides: ReplayOverrides {
+                again: true,
+                allow_lossy: true,
+                allow_unknown_order: true,
+                allow_out_of_order: true,
+                include_closed_sagas: true,
+                ..ReplayOverrides::default()
+            },
+            max_incarnations: Some(u32::MAX),
+            restore_priority: true,
+            ..Self::default()
+        }
+    }
+
     /// The number of failures with the same error at which a message is skipped.
     pub fn failure_limit(&self) -> usize {
         let limit = self.max_incarnations.unwrap_or(DEFAULT_MAX_INCARNATIONS);
@@ -110,7 +137,7 @@ impl ReplayOptions {
     pub fn from_recorded(parameters: &Value) -> Result<Self> {
         Ok(Self {
             overrides: ReplayOverrides::from_recorded(parameters),
-            is_one_per_second: parameters["pace"]["rate"] == 1,
+            waves: WavesFlag::from_recorded(parameters),
             ..recorded::parse_options(parameters)?
         })
     }

@@ -222,15 +222,6 @@ impl StreamOrder {
             || (neighbours.has_id_out_of_order && !neighbours.has_unknown_place)
     }
 
-    /// The dead letters whose streams would be reordered by sorting on their ids.
-    pub fn with_ids_out_of_order(&self) -> BTreeSet<Uuid> {
-        let requested = self.later.keys().copied();
-        requested
-            .filter(|&id| self.has_waiting_id_out_of_order(id))
-            .chain(self.queues.with_ids_out_of_order())
-            .collect()
-    }
-
     /// The dead letter's place among those of its queue, if it has one.
     pub(super) fn rank(&self, dead_letter_id: Uuid) -> Option<usize> {
         self.queues.rank(dead_letter_id)

@@ -1,6 +1,6 @@
 //! Chooses where in its stream each replayed message goes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use uuid::Uuid;
@@ -80,11 +80,10 @@ impl<'a> Placer<'a> {
             }
         }
 
-        let with_ids_out_of_order = self.order.with_ids_out_of_order();
         for ((table, _), items) in lanes {
             match table {
                 WorkTable::Outbox => self.place_outbox_rows(items),
-                WorkTable::Inbox => self.place_received_events(items, &with_ids_out_of_order),
+                WorkTable::Inbox => self.place_received_events(items),
                 // A projection item's place is that of its event.
                 WorkTable::Perspective => {}
             }
@@ -95,38 +94,31 @@ impl<'a> Placer<'a> {
         items.sort_by_key(|item| item.neighbours.emission_rank);
         let unplaced = Vec::from_iter(items.iter().map(|item| to_unplaced(item)));
         let places = place_messages(&unplaced, self.limits.now, self.options.at_tail);
-        let may_be_reordered = self.rules.sorts_by_id && do_ids_contradict_order(&unplaced);
+        let has_ids_out_of_order = self.rules.sorts_by_id && do_ids_contradict_order(&unplaced);
 
         for (item, (placement, position)) in items.into_iter().zip(places) {
             item.message.placement = placement;
             item.message.position = position;
-            item.message.may_be_reordered = may_be_reordered;
+            item.message.has_ids_out_of_order = has_ids_out_of_order;
         }
     }
 
     /// Places the received events. Commands in the inbox have no order.
-    fn place_received_events(
-        &self,
-        mut items: Vec<&mut ReplayItem>,
-        with_ids_out_of_order: &BTreeSet<Uuid>,
-    ) {
+    fn place_received_events(&self, mut items: Vec<&mut ReplayItem>) {
         let id = |item: &ReplayItem| item.message.choice.chosen.letter.dead_letter_id;
         let gap = |item: &ReplayItem| self.order.later(id(item)).events?.gap;
         items.retain(|item| gap(item).is_some() || self.order.rank(id(item)).is_some());
         items.sort_by_key(|item| self.order.rank(id(item)));
 
-        let do_ids_agree = items.is_sorted_by_key(|it| it.message.choice.chosen.letter.source_id)
-            && !items
-                .iter()
-                .any(|item| self.order.has_waiting_id_out_of_order(id(item)));
-        for item in &mut items {
-            // A message can meet those of other chunks in the service's scan. A stored event can
-            // meet them in the inbox, where it has no gap that would show them.
-            let may_meet_others =
-                item.message.is_delegated_to_service || item.message.details.event.is_some();
-            let is_reordered_later = may_meet_others && with_ids_out_of_order.contains(&id(item));
-            item.message.may_be_reordered =
-                self.rules.sorts_by_id && (!do_ids_agree || is_reordered_later);
+        // The inbox can't have waves, because an event with a lower id passes a postponed one.
+        let mut highest_ahead = None;
+        let mut is_out_of_place = false;
+        for item in items.iter_mut().filter(|item| gap(item).is_some()) {
+            let message_id = Some(item.message.choice.chosen.letter.source_id);
+            is_out_of_place |=
+                highest_ahead > message_id || self.order.has_waiting_id_out_of_order(id(item));
+            highest_ahead = highest_ahead.max(message_id);
+            item.message.has_ids_out_of_order = self.rules.sorts_by_id && is_out_of_place;
         }
 
         // An older inbox has no places, and the service chooses those of its own recoveries.

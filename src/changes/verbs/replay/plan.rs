@@ -25,7 +25,7 @@ use crate::domain::replay::choice::{DeadLetterChoice, can_be_resent, choose, rep
 use crate::domain::replay::earlier::{RequeueBatch, RequeueTime};
 use crate::domain::replay::facts::{ReplayDetails, ReplayFacts};
 use crate::domain::replay::objections::{
-    ReplayRules, late_handover_objection, objections, overtaken_objection,
+    ReplayRules, late_handover_objection, objections, overtaken_objection, stored_by_id_objection,
 };
 use crate::domain::replay::order::LaterRan;
 use crate::domain::replay::placement::{StreamPlacement, WaitingNeighbours};
@@ -291,7 +291,6 @@ impl<'a> ReplayPlanner<'a> {
                 follows_message,
                 sorts_by_id: tx.capabilities().sorts_by_id(),
                 includes_outage: options.includes_outage,
-                is_one_per_second: options.is_one_per_second,
             },
             capabilities: tx.capabilities().clone(),
             inbox_retention,
@@ -410,7 +409,7 @@ impl<'a> ReplayPlanner<'a> {
                 .unwrap_or_else(|| (LaterRan::Unknown, "its table is unknown".to_owned())),
             placement: self.placer().place_alone(table, &details),
             position: None,
-            may_be_reordered: false,
+            has_ids_out_of_order: false,
             same_error_incarnations: self
                 .identical_failures
                 .get(&id)
@@ -499,6 +498,10 @@ impl<'a> ReplayPlanner<'a> {
         } else {
             item.objections
                 .extend(overtaken_objection(facts.placement, &later));
+        }
+
+        if facts.table == Some(WorkTable::Inbox) && facts.has_ids_out_of_order {
+            item.objections.push(stored_by_id_objection());
         }
 
         let can_be_overridden = item
@@ -590,7 +593,7 @@ impl ReplayItem {
                 );
             }
         };
-        let one = if has_known_place && !facts.may_be_reordered {
+        let one = if has_known_place {
             format!(
                 "It returns to the {queue}, {}.",
                 facts.placement.description()
@@ -620,6 +623,7 @@ impl ReplayItem {
             placed: facts.placement.name(),
             placed_at: facts.placement.created_at(),
             kept_schedule: facts.details.application_schedule,
+            in_waves_since: None,
             restored_from: self.restoration.source,
             inferred: &self.restoration.inferred,
             is_event: self.inferred_kind(),

@@ -7,6 +7,8 @@ use uuid::Uuid;
 
 use super::plan::ReplayItem;
 use super::verb::{dead_letter_id, message_id};
+use super::waves::outbox_stream;
+use crate::base::instant::Instant;
 use crate::changes::{HANDED_OVER, done, moved};
 use crate::domain::audit_record::ReplayRecord;
 use crate::domain::change::{ItemOutcome, PlannedItem};
@@ -68,6 +70,8 @@ pub(super) struct ReplayEffects {
     pub superseded: BTreeMap<Uuid, Value>,
     /// The earlier observation counts, by message.
     pub observed: BTreeMap<Uuid, ObservationChange>,
+    /// When the later waves of each outbox stream began to wait.
+    pub in_waves_since: BTreeMap<Uuid, Instant>,
 }
 
 impl ReplayEffects {
@@ -119,10 +123,19 @@ impl ReplayEffects {
         });
     }
 
+    /// A message that keeps the application's time belongs to no wave.
+    fn in_waves_since(&self, item: &ReplayItem) -> Option<Instant> {
+        if item.message.details.application_schedule.is_some() {
+            return None;
+        }
+        self.in_waves_since.get(&outbox_stream(item)?).copied()
+    }
+
     pub fn audit_record<'a>(&'a self, item: &'a ReplayItem) -> ReplayRecord<'a> {
         let observed = self.observed.get(&message_id(item));
         ReplayRecord {
             observations: observed.map(|observed| observed.counts()),
+            in_waves_since: self.in_waves_since(item),
             ..item.audit_record(&self.superseded)
         }
     }
@@ -179,8 +192,8 @@ pub(super) async fn settle_dead_letters(
             .collect();
         replay::settle(tx, &dead_letter_ids).await?;
 
-        // A bulk run never shows these values, and they are already recorded.
-        if records_outcomes && tx.chunk().is_some() {
+        // These values are already recorded, and a bulk run needs them only for its waves.
+        if records_outcomes && tx.chunk().is_some() && effects.in_waves_since.is_empty() {
             for entry in batch {
                 outcomes[entry.outcome_index].after = Value::Null;
             }

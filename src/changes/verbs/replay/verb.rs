@@ -12,6 +12,7 @@ use super::options::ReplayOptions;
 use super::plan::{ReplayItem, locate, plan};
 use super::recording::{ReplayEffects, ReplayRecording, record_recovering, settle_dead_letters};
 use super::retried_anyway::RetriedAnyway;
+use super::waves::{WaveRules, object_behind_returned};
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::changes::engine::{bulk, guards};
@@ -63,9 +64,8 @@ pub fn from_plan(parameters: &Value, settings: &Settings) -> Result<impl Verb + 
         let values = parameters[key].as_array().into_iter().flatten();
         values.filter_map(Value::as_str)
     };
-    let late_types = list(MAY_ARRIVE_LATE).filter_map(|pattern| pattern.parse().ok());
     let verb = ReplayVerb {
-        late_types: LateTypes(late_types.collect()),
+        late_types: LateTypes::from_recorded(parameters),
         resent_ids: list("resent").filter_map(|id| id.parse().ok()).collect(),
         ..ReplayVerb::new(ReplayOptions::from_recorded(parameters)?, settings)?
     };
@@ -170,7 +170,11 @@ impl Verb for ReplayVerb {
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        self.options.overrides.override_flags()
+        [
+            self.options.overrides.override_flags(),
+            self.options.waves.override_flags(),
+        ]
+        .concat()
     }
 
     fn parameters(&self) -> Value {
@@ -203,22 +207,8 @@ impl Verb for ReplayVerb {
         tx: &mut ReadTx<'_>,
         batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<ReplayItem>>> {
-        let judge = self.judge.as_deref();
-        let mut planned = plan(tx, batch.ids, &self.options, &self.resent_ids, judge).await?;
-        add_stops_of_superseded(tx, &mut planned).await?;
-        for item in &mut planned {
-            if item.facts.as_ref().is_some_and(|it| it.has_dead_neighbours) {
-                self.has_met_other_letters.set(true);
-            }
-            if item.has_objection(ObjectionCode::OrderUnknown)
-                && let Some(replay) = &item.facts
-                && let Some(allowance) = self.late_types.allow(&replay.message.choice.chosen.letter)
-            {
-                item.objections
-                    .retain(|it| it.code != ObjectionCode::OrderUnknown);
-                item.warnings.push(allowance);
-            }
-        }
+        let mut planned = self.plan_without_waves(tx, batch).await?;
+        self.wave_rules().check(tx, &mut planned).await?;
         Ok(planned)
     }
 
@@ -326,6 +316,7 @@ impl Verb for ReplayVerb {
         planned: &mut [PlannedItem<ReplayItem>],
         overrides: &[&'static str],
     ) -> Result<()> {
+        object_behind_returned(tx, planned).await?;
         live_streams::hold(tx, planned, overrides).await
     }
 
@@ -390,6 +381,18 @@ impl Verb for ReplayVerb {
             self.requeue(tx, table, &to_requeue, &mut effects).await?;
         }
 
+        let mut in_outbox = items_in_stream_order(items, WorkTable::Outbox);
+        in_outbox.retain(|item| {
+            effects
+                .requeued
+                .contains(&(WorkTable::Outbox, message_id(item)))
+        });
+        let streams = self.wave_rules().begin(tx, &in_outbox).await?;
+        effects.in_waves_since = streams
+            .into_iter()
+            .map(|stream| (stream, tx.now()))
+            .collect();
+
         let (mut outcomes, requeued) = effects.build_outcomes(items);
         if recording == ReplayRecording::LeftToService {
             record_recovering(tx, &requeued, &effects, &mut outcomes).await?;
@@ -428,6 +431,38 @@ fn items_in_stream_order<'a>(
 }
 
 impl ReplayVerb {
+    /// The part of the plan that an edit shares. Its copy has another id.
+    pub(super) async fn plan_without_waves(
+        &self,
+        tx: &mut ReadTx<'_>,
+        batch: ItemBatch<'_>,
+    ) -> Result<Vec<PlannedItem<ReplayItem>>> {
+        let judge = self.judge.as_deref();
+        let mut planned = plan(tx, batch.ids, &self.options, &self.resent_ids, judge).await?;
+        add_stops_of_superseded(tx, &mut planned).await?;
+        for item in &mut planned {
+            if item.facts.as_ref().is_some_and(|it| it.has_dead_neighbours) {
+                self.has_met_other_letters.set(true);
+            }
+            if item.has_objection(ObjectionCode::OrderUnknown)
+                && let Some(replay) = &item.facts
+                && let Some(allowance) = self.late_types.allow(&replay.message.choice.chosen.letter)
+            {
+                item.objections
+                    .retain(|it| it.code != ObjectionCode::OrderUnknown);
+                item.warnings.push(allowance);
+            }
+        }
+        Ok(planned)
+    }
+
+    fn wave_rules(&self) -> WaveRules<'_> {
+        WaveRules {
+            is_disabled: self.options.waves.no_waves,
+            late_types: &self.late_types,
+        }
+    }
+
     /// Locks the dead letters of a few ids, and their outbox streams.
     async fn lock_named(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
         let located = locate(tx, ids, &self.options).await?;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use uuid::Uuid;
 
 use super::plan::UndoItem;
-use super::{UndoMethod, UndoSettings};
+use super::{UndoMethod, UndoPurpose, UndoSettings};
 use crate::base::instant::Instant;
 use crate::changes::engine::side_effects;
 use crate::domain::change::{ChangeAction, ItemTarget, PlannedItem};
@@ -200,6 +200,8 @@ fn object_if_changed_since(
         }
         "the service has picked it up since then".to_owned()
     } else {
+        // A note or a deployment's sweep changes the dead letter, but the message must still return.
+        let letter = letter.filter(|_| settings.purpose != UndoPurpose::EndOfWaves);
         row.and_then(|row| describe_row_change(row, table, settings.method))
             .or_else(|| describe_dead_letter_change(letter?, settings.method))?
     };

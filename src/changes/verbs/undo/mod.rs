@@ -109,7 +109,7 @@ impl UndoSettings {
             max_attempts: DEFAULT_MAX_ATTEMPTS,
             break_at_most_once: false,
             rerun: RerunGuard::default(),
-            is_release_of_repair: false,
+            purpose: UndoPurpose::Requested,
         })
     }
 }
@@ -284,7 +284,16 @@ pub struct UndoSettings {
     pub max_attempts: i32,
     pub break_at_most_once: bool,
     pub rerun: RerunGuard,
-    /// Whether a repair releases what it has just held. Its messages then return as they were,
-    /// despite the hazards that they had before.
-    pub is_release_of_repair: bool,
+    pub purpose: UndoPurpose,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UndoPurpose {
+    Requested,
+    /// A repair releases what it has just held. Its messages return as they were, despite the hazards
+    /// that they had before.
+    ReleaseOfRepair,
+    /// A replay takes back its unsent waves. The service would retry them by id, so those that were due
+    /// need a decision.
+    EndOfWaves,
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::drift::RowDrift;
-use super::{UndoMethod, UndoSettings, stops};
+use super::{UndoMethod, UndoPurpose, UndoSettings, stops};
 use crate::base::instant::Instant;
 use crate::changes::verbs;
 use crate::changes::verbs::guards::handover::{self, RecoveryAttempts};
@@ -220,7 +220,11 @@ pub async fn plan(
     }
 
     stops::find_ended(tx, &mut planned, settings).await?;
-    if settings.method.removes_work_row() {
+    if settings.purpose == UndoPurpose::EndOfWaves {
+        for facts in planned.iter_mut().filter_map(|item| item.facts.as_mut()) {
+            facts.returns_on_hold = true;
+        }
+    } else if settings.method.removes_work_row() {
         let followed = warn_about_lasting_effects(tx, &mut planned, settings.operation).await?;
         stops::hold_if_hazardous(tx, &mut planned, &followed, late_types).await?;
     }
@@ -382,7 +386,8 @@ async fn check_rerun(
 
     // Other undos only hand a dead letter back to the service, in the state in which the service
     // had it.
-    let requeue = (route == RerunRoute::InPlace && !settings.is_release_of_repair)
+    let requeue = (route == RerunRoute::InPlace
+        && settings.purpose != UndoPurpose::ReleaseOfRepair)
         .then_some(RequeueTime::Now);
     let history =
         rerun::check_order(tx, planned, route, |_| requeue, runnable_dead_letter_id).await?;
@@ -394,7 +399,8 @@ async fn check_rerun(
     object_to_second_run(tx, planned, &runnable_ids, history, settings.action).await?;
 
     // A row that returns parked doesn't run, and `hold_if_hazardous` has judged a withdrawn one.
-    let lets_nothing_new_run = settings.is_release_of_repair || settings.method.removes_work_row();
+    let lets_nothing_new_run =
+        settings.purpose == UndoPurpose::ReleaseOfRepair || settings.method.removes_work_row();
     for item in planned {
         if lets_nothing_new_run || item.facts.as_ref().is_some_and(returns_parked) {
             item.objections.retain(|it| !it.is_about_retry());

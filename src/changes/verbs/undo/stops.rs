@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
-use super::UndoSettings;
 use super::plan::UndoItem;
+use super::{UndoPurpose, UndoSettings};
 use crate::changes::verbs::guards::handover;
 use crate::changes::verbs::work_rows::suggest_command;
 use crate::domain::change::{ChangeAction, PlannedItem};
@@ -174,9 +174,14 @@ pub(super) async fn hold_if_hazardous(
     Ok(())
 }
 
-/// Holds those of the restored dead letters that the service would retry. Their notes name it as a
-/// hold, so that it is the actor's own.
-pub(super) async fn hold(tx: &mut AuditedTx<'_>, actor: &str, ids: &[Uuid]) -> Result<()> {
+/// Holds those of the restored dead letters that the service would retry. After an undo that someone
+/// has asked for, their notes name it as a hold, so that it is the actor's own.
+pub(super) async fn hold(
+    tx: &mut AuditedTx<'_>,
+    actor: &str,
+    ids: &[Uuid],
+    purpose: UndoPurpose,
+) -> Result<()> {
     if ids.is_empty() {
         return Ok(());
     }
@@ -184,12 +189,21 @@ pub(super) async fn hold(tx: &mut AuditedTx<'_>, actor: &str, ids: &[Uuid]) -> R
     let mut restored = fetch_letters(tx, ids).await?;
     restored.retain(|_, it| matches!(it.letter.next_recovery, NextRecovery::Service(_)));
     let letters = Vec::from_iter(restored.values().map(|it| (&it.letter, None)));
+    let (text, disposition) = match purpose {
+        UndoPurpose::EndOfWaves => (
+            format!("not sent by a replay: {}", tx.reason_with_ticket()),
+            Disposition::NONE,
+        ),
+        _ => (
+            format!("{}: {}", ChangeAction::Hold.name(), tx.summary()),
+            Disposition::HOLD_INDEFINITELY,
+        ),
+    };
     let note = OperatorNote {
         actor: actor.to_owned(),
-        text: format!("{}: {}", ChangeAction::Hold.name(), tx.summary()),
+        text,
         ..OperatorNote::default()
     };
-    let disposition = Disposition::HOLD_INDEFINITELY;
     dispositions::decide(tx, OperatorDecision::Hold, &letters, disposition, &note).await?;
     Ok(())
 }

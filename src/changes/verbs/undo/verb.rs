@@ -65,7 +65,7 @@ impl UndoVerb {
             to_hold.extend(item.recorded.dead_letter_id);
             to_hold.extend(&item.recorded.superseded);
         }
-        stops::hold(tx, &self.actor, &to_hold).await?;
+        stops::hold(tx, &self.actor, &to_hold, self.settings.purpose).await?;
 
         let now = tx.now();
         let postponed = items.iter().filter_map(|(_, item)| {

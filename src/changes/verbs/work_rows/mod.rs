@@ -14,6 +14,7 @@ pub mod retry;
 mod rule;
 pub mod set_aside;
 mod tails;
+pub mod trial;
 pub mod unpark;
 
 use std::collections::BTreeSet;

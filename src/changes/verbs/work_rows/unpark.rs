@@ -11,15 +11,17 @@ use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
 use crate::changes::verbs::work_rows::reschedule::{reschedule, rescheduled_values};
 use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
+use crate::changes::verbs::work_rows::trial::Trial;
 use crate::changes::verbs::work_rows::{self, followers};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::rejection::TRIAL;
 use crate::domain::stop::Releaser;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::invocation::suggest::{SuggestedCommand, command};
+use crate::invocation::suggest::command;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::work_rows::parks::ScheduleHistory;
 use crate::store::{AuditedTx, ReadTx};
@@ -30,6 +32,7 @@ pub struct UnparkRule {
     releaser: Releaser,
     attempt_limit: AttemptLimitArgs,
     retention: RetentionFlag,
+    trial: Option<Trial>,
 }
 
 /// The schedule that a parked row returns to.
@@ -61,11 +64,12 @@ impl UnparkRule {
         let layers = postponements.iter().zip(operations).zip(is_ended);
         let (ended, remaining): (Vec<_>, Vec<_>) = layers.partition(|(_, is_ended)| *is_ended);
 
-        let before_parks = match history.schedule_before_parks(row) {
-            // It was parked with SQL, or the service's recovery has brought it back parked.
-            Some(Instant::Infinity) => history.application_schedule(row).max(Some(now)),
-            schedule => schedule,
-        };
+        let mut before_parks = history.schedule_before_parks(row);
+        // It may have been parked with SQL, or brought back parked by the service's recovery. A trial
+        // doesn't wait for an old back-off.
+        if before_parks == Some(Instant::Infinity) || self.trial.is_some() {
+            before_parks = history.application_schedule(row).max(Some(now));
+        }
         let remaining = remaining.iter().map(|((it, _), _)| it);
         let other_park = remaining
             .rev()
@@ -114,8 +118,15 @@ impl UnparkVerb {
             releaser,
             attempt_limit,
             retention,
+            trial: None,
         };
         Self { rule, guards }
+    }
+
+    #[must_use]
+    pub fn with_trial(mut self, trial: Trial) -> Self {
+        self.rule.trial = Some(trial);
+        self
     }
 }
 
@@ -131,7 +142,11 @@ impl WorkRowRule for UnparkRule {
     }
 
     fn parameters(&self) -> Value {
-        json!(self.attempt_limit)
+        let mut parameters = json!(self.attempt_limit);
+        if self.trial.is_some() {
+            parameters[TRIAL] = true.into();
+        }
+        parameters
     }
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
@@ -188,13 +203,23 @@ impl WorkRowRule for UnparkRule {
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
             item.objections.extend(work_rows::object_if_coalescing(row));
-            item.warnings
-                .extend(batch.queues.overtaking_warning(row, tx));
+            if self.trial.is_none() {
+                item.warnings
+                    .extend(batch.queues.overtaking_warning(row, tx));
+            }
             item.warnings
                 .extend(work_rows::claim_warning(row, tx.capabilities()));
 
             retention::renew_or_check(item, retention);
-            self.attempt_limit.check(item, tx.capabilities());
+            if self.trial.is_some() {
+                let is_alone = item
+                    .facts
+                    .as_ref()
+                    .is_some_and(|it| !it.batch.queues.may_have_followers(&it.row));
+                item.effects.push(describe_trial(is_alone));
+            } else {
+                self.attempt_limit.check(item, tx.capabilities());
+            }
         }
 
         work_rows::warn_about_unsent_letters(tx, planned).await?;
@@ -219,6 +244,21 @@ impl WorkRowRule for UnparkRule {
         items: &[(i32, &PlannedItem<PlannedRow>)],
     ) -> Result<Vec<ItemOutcome>> {
         let mut outcomes = reschedule(tx, items, self.attempt_limit.reset_attempts).await?;
+        if let Some(trial) = &self.trial {
+            let done = items
+                .iter()
+                .zip(&outcomes)
+                .filter(|(_, it)| it.result == ItemResult::Done);
+            let rows = done.filter_map(|((_, item), _)| item.facts.as_ref());
+            let unparked = rows.filter(|facts| facts.ended_parks.is_empty());
+            trial
+                .send(
+                    tx,
+                    &Vec::from_iter(unparked.map(|facts| facts.row.message_id)),
+                )
+                .await?;
+            return Ok(outcomes);
+        }
 
         let mut rejected = Vec::new();
         let mut last_due_at = None;
@@ -235,17 +275,32 @@ impl WorkRowRule for UnparkRule {
 
         let wait = last_due_at.filter(|time| *time > tx.now());
         let wait = wait.map(|time| time.relative_to(tx.now()));
-        let list = command!("stream blocked").for_service(tx.capabilities().service.as_str());
         for outcome in rejected {
-            outcome.effects.push(describe_trial(wait.as_deref(), &list));
+            outcome
+                .effects
+                .push(describe_after_rejection(wait.as_deref()));
         }
         Ok(outcomes)
     }
 }
 
+fn describe_trial(is_alone: bool) -> Effect {
+    if is_alone {
+        Effect::risk(
+            "As a trial, it keeps a closed dead letter. Nothing is left to park in its stream, so new messages won't wait for the result.",
+            "As a trial, they keep closed dead letters. Nothing is left to park in their streams, so new messages won't wait for the result.",
+        )
+    } else {
+        Effect::new(
+            "As a trial, it keeps a closed dead letter, and the rest of its stream stays parked.",
+            "As a trial, they keep closed dead letters, and the rest of their streams stay parked.",
+        )
+    }
+}
+
 /// Says what to expect after unparking rows that show a rejected publish. Otherwise, an old back-off
 /// or the returning alarm would look like a failed fix.
-fn describe_trial(wait: Option<&str>, list: &SuggestedCommand) -> Effect {
+fn describe_after_rejection(wait: Option<&str>) -> Effect {
     let mut one = Sentences::default();
     let mut many = Sentences::default();
     if let Some(wait) = wait {
@@ -254,15 +309,7 @@ fn describe_trial(wait: Option<&str>, list: &SuggestedCommand) -> Effect {
     }
 
     let old_error = "One more publish can fail with the old error.";
-    one.extend([
-        "The alarm returns until it has been sent.",
-        old_error,
-        &format!("Once it has arrived, run {list} to send any others."),
-    ]);
-    many.extend([
-        "The alarm returns until they have been sent.",
-        old_error,
-        &format!("Once they have all arrived, run {list} to send any others."),
-    ]);
+    one.extend(["The alarm returns until it has been sent.", old_error]);
+    many.extend(["The alarm returns until they have been sent.", old_error]);
     Effect::new(one, many)
 }

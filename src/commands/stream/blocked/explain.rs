@@ -13,6 +13,7 @@ use super::queue::{deliberate_park, lost_park, rejection_steps};
 use super::screen::StreamScreen;
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_clause;
+use crate::commands::operation::waves::resume_step;
 use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::diagnosis::{
     HealthTopic, LaneDiagnosis, LaneStatus, UNSUPPORTED_SERVICE, diagnose,
@@ -34,6 +35,7 @@ use crate::reporting::verdicts::judge_rows;
 use crate::session::context::Context;
 use crate::settings::Settings;
 use crate::store::ReadTx;
+use crate::store::operator::waves::find_replays;
 use crate::store::service::messages::rejections;
 use crate::store::service::streams::{
     self, DiagnosisSubject, ResolvedStream, StreamFacts, StreamScanLimit,
@@ -93,10 +95,22 @@ pub async fn run(
         )
         .await?;
         let mut heads = diagnosis.lanes.iter().filter_map(|it| it.0.subject_row());
-        if let Some(head) = heads.find(|head| head.is_rejected_by_broker()) {
-            let messages = rejections::fetch_messages(tx).await?;
+        let head = heads.find(|head| head.table == WorkTable::Outbox);
+        let parks = diagnosis
+            .lanes
+            .iter()
+            .filter_map(|it| deliberate_park(&it.0));
+        let parks = parks.map(|park| park.operation_id).collect();
+        if let Some(head) = head
+            && (head.is_rejected_by_broker() || rejections::has_park_of_trial(tx, parks).await?)
+        {
+            let messages = rejections::fetch_messages(tx, &reader).await?;
             diagnosis.rejection_steps =
                 rejection_steps(&messages, Some(head.message_id), &diagnosis.service);
+        }
+        if let Some(head) = head.filter(|head| head.is_in_wave()) {
+            let replays = find_replays(tx, head.stream_id).await?;
+            diagnosis.wave_steps = replays.into_iter().map(resume_step).collect();
         }
         if filter.fail_if_found {
             diagnosis.is_listed = diagnosis.find_in_list(tx, id, search).await?;
@@ -137,6 +151,8 @@ pub(super) struct StreamDiagnosis {
     pub crowded_queues: Vec<CrowdedQueue>,
     /// The steps after a rejected publish, once some messages have been parked.
     pub rejection_steps: Vec<NextStep>,
+    /// The command that takes over the waves of a replay.
+    pub wave_steps: Vec<NextStep>,
 }
 
 impl StreamDiagnosis {
@@ -371,6 +387,7 @@ async fn examine(
         problems,
         crowded_queues,
         rejection_steps: Vec::new(),
+        wave_steps: Vec::new(),
     })
 }
 

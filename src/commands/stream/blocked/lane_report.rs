@@ -260,7 +260,7 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
              partition-handover-overdue, awaits-commit-sequence, coalescing, never-no-stream, \
              never-state-missing, never-no-partition, never-event-missing, never-event-unstamped, \
              never-lease-without-end, cursor-locked, cursor-rewinding, finished-but-scheduled, \
-             set-aside, queue-stopped, broker-down, \
+             set-aside, in-wave, queue-stopped, broker-down, \
              idle-work, not-blocked or unknown",
         )
         .with_cell(|lane| lane.cause().map(WaitCause::name).into()),

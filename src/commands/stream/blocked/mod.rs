@@ -23,6 +23,7 @@ use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::base::sentences::{as_clause, as_sentence};
 use crate::base::time_input::parse_duration;
+use crate::commands::operation::waves::note_all_left;
 use crate::domain::circuit_breaker::PausedType;
 use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::diagnosis::{
@@ -31,6 +32,7 @@ use crate::domain::diagnosis::{
 };
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::Judgement;
+use crate::domain::postponement::Operator;
 use crate::domain::recorded::Recorded;
 use crate::domain::rejection::{BrokerFault, RejectedMessages};
 use crate::domain::tables::WorkTable;
@@ -158,6 +160,7 @@ impl StreamBlockedArgs {
             filter,
             conditions,
             verdict_filter,
+            reader: context.reader(),
             shows_steps: context.console.layout().is_human_readable(),
             ..BlockedStreams::default()
         };
@@ -168,6 +171,9 @@ impl StreamBlockedArgs {
         list.report_crowded_queues(context);
         list.report_pauses(context);
         list.suggest_next_steps(context);
+        if list.has_waves && list.shows_steps {
+            note_all_left(context).await;
+        }
 
         let has_gaps = list.by_service.values().any(|it| !it.gaps.is_empty());
         if has_gaps && list.worst_shown.is_none() && needs_all_rows(context) {
@@ -200,8 +206,11 @@ struct BlockedStreams {
     is_truncated: bool,
     by_service: BTreeMap<String, ServiceSurvey>,
     /// The services whose broker has rejected publishes.
-    rejections: BTreeMap<String, (BrokerFault, RejectedMessages)>,
+    rejections: BTreeMap<String, (Option<BrokerFault>, RejectedMessages)>,
     shows_steps: bool,
+    reader: Operator,
+    /// Whether a replay sends one of the streams in waves.
+    has_waves: bool,
     /// The first stuck lane that was shown, or else the first lane.
     worst_shown: Option<ShownLane>,
 }
@@ -239,15 +248,20 @@ impl BlockedStreams {
     /// Warns about the brokers that have rejected publishes, and suggests the steps in their order.
     fn report_rejections(&self, console: &mut Console) {
         for (name, (fault, messages)) in &self.rejections {
-            let warning = match &messages.unparked_error {
-                Some(error) => BrokerFault::from_error(error).describe_alarm(),
-                None if self.shows_steps => format!(
+            let warning = match (&messages.unparked_error, fault) {
+                (Some(error), _) => BrokerFault::from_error(error).describe_alarm(),
+                _ if !self.shows_steps => continue,
+                (None, Some(fault)) => format!(
                     "RabbitMQ has rejected publishes. {}",
                     fault.describe_possible_loss()
                 ),
-                None => continue,
+                (None, None) => {
+                    "RabbitMQ has rejected publishes, and these streams wait for the result of a trial."
+                        .to_owned()
+                }
             };
             let parked = messages.parked.iter().map(|row| row.message_id);
+            let parked = parked.chain(messages.tried.iter().map(|it| it.message_id));
             console.abbreviate(IdSpace::Messages, parked);
             self.warn_about(name, &warning, console);
             if let Some(omission) = messages.describe_left_out() {
@@ -496,11 +510,16 @@ impl listing::PagedList for BlockedStreams {
             .filter_map(|row| row.head.as_read())
             .map(|head| &head.row)
             .collect();
-        if let Some(fault) = heads.iter().find_map(|head| head.broker_fault())
-            && !self.rejections.contains_key(&service)
+        self.has_waves |= heads.iter().any(|head| head.is_in_wave());
+        let fault = heads.iter().find_map(|head| head.broker_fault());
+        let facts = blocked.lanes.iter().filter_map(|row| row.head.as_read());
+        let parks = facts.filter_map(|head| Some(head.parked_by.as_ref()?.operation_id));
+        if !self.rejections.contains_key(&service)
+            && (fault.is_some()
+                || self.shows_steps && rejections::has_park_of_trial(tx, parks.collect()).await?)
         {
             let messages = if self.shows_steps {
-                rejections::fetch_messages(tx).await?
+                rejections::fetch_messages(tx, &self.reader).await?
             } else {
                 RejectedMessages {
                     unparked_error: rejections::fetch_unparked_error(tx).await?,

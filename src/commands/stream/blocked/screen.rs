@@ -125,6 +125,7 @@ impl<'a> StreamScreen<'a> {
         let lanes = self.drawn.iter().map(|(lane, _)| *lane);
         let lanes = lanes.filter(|lane| !(has_park && lane.is_losing_messages));
         steps.extend(interleave_steps(lanes.map(remedy_steps)));
+        steps.extend_from_slice(&self.diagnosis.wave_steps);
         let service = self.diagnosis.service.as_str();
 
         if !self.diagnosis.crowded_queues.is_empty() {

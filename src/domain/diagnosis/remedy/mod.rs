@@ -79,6 +79,7 @@ pub(super) fn suggest_remedies(
         return vec![inputs.wait()];
     }
     match cause {
+        WaitCause::InWave(_) => return vec![inputs.wait()],
         WaitCause::SetAside(_) => return vec![inputs.wait(), inputs.retry()],
         // It is due already, so a retry could only make it run twice.
         WaitCause::LateLease { .. } if !lane.is_blocked => {

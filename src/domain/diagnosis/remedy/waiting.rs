@@ -58,6 +58,7 @@ impl RemedyInputs<'_> {
                 expires: Instant::Infinity,
                 ..
             }) => return None,
+            WaitCause::InWave(_) => "it runs once the wave before it has left".to_owned(),
             WaitCause::SetAside(at) => format!("it runs {}", at.relative_to(now)),
             WaitCause::FinishedButScheduled(at) => format!(
                 "it stops blocking {}, or when the service's maintenance deletes it",

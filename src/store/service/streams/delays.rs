@@ -16,6 +16,7 @@ use crate::domain::diagnosis::{
 use crate::error::Result;
 use crate::store::postgres::read::{DecodedRow, ReadTx, columns, read};
 use crate::store::postgres::statement::{Statement, statement, statement_if};
+use crate::store::service::health::instances;
 use crate::store::service::work_rows::RowKey;
 
 queries! {
@@ -175,6 +176,16 @@ pub(super) fn claim_queries(tx: &ReadTx<'_>) -> [Statement; 2] {
         statement_if(tx.can_call(MAY_CLAIM_FUNCTION), IDLE),
         statement_if(has_map, STREAMS_MAP_IS_VALID),
     ]
+}
+
+/// Whether any instance is alive and may claim work.
+pub async fn may_any_instance_claim(tx: &mut ReadTx<'_>) -> Result<bool> {
+    let mut claimers = instances::fetch_live_ids(tx).await?;
+    let idle = statement_if(tx.can_call(MAY_CLAIM_FUNCTION), IDLE);
+    for instance in tx.fetch_all::<IdleInstance>(ERROR_CONTEXT, idle).await? {
+        claimers.remove(&instance.instance_id);
+    }
+    Ok(!claimers.is_empty())
 }
 
 #[derive(FromRow)]

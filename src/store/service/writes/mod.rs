@@ -26,3 +26,4 @@ pub mod table_writes;
 pub(super) mod trial;
 pub mod undo;
 pub mod wakeups;
+pub mod waves;

@@ -188,6 +188,22 @@ pub async fn check_dead_letters(
     expect_no_differences(tx, sql, &["wh_dead_letters"], operation, items).await
 }
 
+/// Like [`check_dead_letters`], for a change that has left an operator's notes and decision alone.
+pub async fn check_apart_from_decisions(
+    tx: &mut AuditedTx<'_>,
+    operation: Uuid,
+    items: Vec<(i32, Value)>,
+) -> Result<()> {
+    let (ordinals, assigned): (Vec<i32>, Vec<Value>) = items.into_iter().unzip();
+    let mut differences =
+        compare(tx, dead_letters_statement(), operation, &ordinals, assigned).await?;
+    for row in differences.values_mut() {
+        row.columns
+            .retain(|column| !column.starts_with("operator_"));
+    }
+    require_none(differences.into_values(), &["wh_dead_letters"])
+}
+
 async fn expect_no_differences(
     tx: &mut AuditedTx<'_>,
     sql: Statement,
@@ -197,9 +213,12 @@ async fn expect_no_differences(
 ) -> Result<()> {
     let (ordinals, assigned): (Vec<i32>, Vec<Value>) = items.into_iter().unzip();
     let differences = compare(tx, sql, operation, &ordinals, assigned).await?;
+    require_none(differences.into_values(), tables)
+}
 
+fn require_none(differences: impl Iterator<Item = RowDifference>, tables: &[&str]) -> Result<()> {
     let table = tables[0];
-    for row in differences.into_values() {
+    for row in differences {
         if !row.here {
             return Err(deviation_error(&format!("it is not in {table}")));
         }

@@ -532,7 +532,11 @@ async fn restore_dead_letters(
     let restored = ordinals_of_dead_letters(&fetch_touched(tx, operation, items).await?, &letters);
 
     let as_before = without_overrides(restored.iter().copied()).collect();
-    result_check::check_dead_letters(tx, operation, as_before).await?;
+    if columns.contains(&"operator_notes") {
+        result_check::check_dead_letters(tx, operation, as_before).await?;
+    } else {
+        result_check::check_apart_from_decisions(tx, operation, as_before).await?;
+    }
     Ok(restored)
 }
 

@@ -128,6 +128,7 @@ async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
         "pending",
         "--max-waiting",
         "100000",
+        "--no-waves",
     ];
     let paused = replay_command(&db, &flags).run().expect_status(0);
     assert_eq!(chunks(&paused).await, 2);

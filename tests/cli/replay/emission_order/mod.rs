@@ -4,6 +4,7 @@ mod outbox;
 mod received;
 mod screens;
 mod sorted_by_id;
+mod waves;
 
 use serde_json::Value;
 use uuid::Uuid;

@@ -10,7 +10,6 @@ use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::message::Message;
-use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
 const REPLAY: &str = "replay --allow-unknown-order";
@@ -284,28 +283,6 @@ async fn a_damaged_time_fails_no_command(db: TestDatabase) {
     assert_eq!(send_all(&mut worker, &messages).await, [1, 2, 3]);
 }
 
-#[suite::test(each_era(B, D, S))]
-async fn a_worker_that_sends_by_id_gets_a_warning_instead_of_a_promise(db: TestDatabase) {
-    let mut screens = Screens::new();
-    let mut worker = Worker::start(&db).await;
-    let events = emit(&db, "ee", StoreCalls::Several).await;
-    kill(&mut worker, &events).await;
-    kill(&mut worker, &emit(&db, "c", StoreCalls::Several).await).await;
-
-    let prompt = Whizbang::new(&db).args(["replay", "--all", "--reason", "r"]);
-    let mut terminal = prompt.spawn_on_terminal_with_size(40, 100);
-    terminal.expect("[o]nly the other 2");
-    assert!(!terminal.has_printed("in order"));
-    terminal.send_line("n");
-    terminal.finish();
-
-    let replay = format!("replay --stream {}", events[0].stream);
-    let output = run_change(&db, &replay).expect_status(0);
-    screens.add_field(&output, "/summary/warnings/0/message");
-    worker.run_length = 10;
-    assert_eq!(send_all(&mut worker, &events).await, [2, 1]);
-}
-
 #[suite::test(each_era(D, EPlus))]
 async fn nothing_warns_about_ids_if_the_order_is_kept(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
@@ -321,7 +298,7 @@ async fn nothing_warns_about_ids_if_the_order_is_kept(db: TestDatabase) {
     expect_no_warning("replay --all");
     assert_eq!(send_all(&mut worker, &events).await, [1, 2, 3]);
 
-    // This follows the warning's advice.
+    // One at a time, they need no waves.
     let events = emit(&db, "ee", StoreCalls::Several).await;
     kill(&mut worker, &events).await;
     for event in &events {
@@ -337,7 +314,7 @@ async fn a_replayed_command_does_not_make_the_order_of_the_events_unknown(db: Te
     kill(&mut worker, &messages).await;
 
     run_change(&db, &format!("{REPLAY} {}", messages[0].id)).expect_status(0);
-    run_change(&db, &format!("replay {}", messages[1].id)).expect_status(0);
+    run_change(&db, &format!("replay {} --no-waves", messages[1].id)).expect_status(0);
 
     // A command that never died shows that the stream has messages which leave no trace.
     let messages = emit(&db, "eec", StoreCalls::Several).await;

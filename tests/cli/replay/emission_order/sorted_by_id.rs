@@ -1,17 +1,13 @@
-//! A release sorts the messages of a claim by id, so whizbang promises an order only if the ids
-//! agree with it (facts §20).
+//! A release stores the received events of a claim in the order of their ids (facts §20).
 
 use uuid::Uuid;
 
-use super::kill;
 use crate::support::change::run_change;
 use crate::support::command::{Output, Whizbang};
-use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::living_service::LivingService;
-use crate::support::message::{BrokerImport, Message, MessageKind};
+use crate::support::message::{Message, MessageKind};
 use crate::support::screens::Screens;
-use crate::support::worker::Worker;
 
 fn run(db: &TestDatabase, line: &str) -> Output {
     let command = Whizbang::new(db).env("WHIZBANG_REASON", "r");
@@ -32,94 +28,31 @@ async fn receive(db: &TestDatabase, ids: [i32; 3]) -> [Message; 3] {
     events
 }
 
-#[suite::test(quick, era(S))]
-async fn an_outage_is_cleared_with_a_warning_only_if_the_ids_disagree(db: TestDatabase) {
-    let mut screens = Screens::new();
-    let mut service = LivingService::start(&db).await;
-
-    for ids in [[3, 2, 1], [1, 2, 3]] {
-        let events = Message::events_with_ids(ids);
-        for event in &events {
-            event.send(&db).await;
-        }
-        let mut worker = Worker::start(&db).await;
-        kill(&mut worker, &events).await;
-        worker.crash().await;
-        db.execute("UPDATE wh_dead_letters SET recovery_status = 2 WHERE recovery_status = 0")
-            .await;
-
-        screens.add_stderr(&run(
-            &db,
-            &format!("dlq retry-by-service {} --dry-run", events[0].id),
-        ));
-        let groups = run(&db, "dlq groups");
-        screens.add(&run(&db, &format!("{} --yes", groups.next_steps()[0])));
-
-        service.work().await;
-        assert_eq!(numbers(&events, &service.ran), ids);
-    }
-}
-
 #[suite::test(era(S))]
-async fn received_events_get_the_warning_if_they_will_be_stored_out_of_order(db: TestDatabase) {
+async fn a_received_event_is_refused_until_it_would_be_stored_in_its_place(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut service = LivingService::start(&db).await;
+    let replay = Whizbang::new(&db).args("replay --status promoted --reason r --yes".split(' '));
 
-    for ids in [[3, 2, 1], [1, 2, 3]] {
-        for followers in [" --with-followers", ""] {
-            let events = receive(&db, ids).await;
-            run_change(&db, &format!("promote {}{followers}", events[0].id)).expect_status(0);
+    for (ids, statuses) in [
+        ([1, 2, 3], &[0][..]),
+        ([3, 1, 2], &[3, 0]),
+        ([3, 2, 1], &[3, 3, 0]),
+    ] {
+        let events = receive(&db, ids).await;
+        run_change(&db, &format!("promote {} --with-followers", events[0].id)).expect_status(0);
 
-            screens.add(&run(&db, "replay --status promoted --yes"));
-
+        for status in statuses {
+            screens.add(&replay.run().expect_status(*status));
             service.work().await;
-            assert_eq!(numbers(&events, &service.ran), ids);
         }
+        assert_eq!(numbers(&events, &service.ran), [1, 2, 3]);
     }
-}
 
-#[suite::test(era(S))]
-async fn the_warning_does_not_advise_the_rate_that_was_given(db: TestDatabase) {
-    let _service = LivingService::start(&db).await;
-    let events = receive(&db, [3, 2, 1]).await;
-    run_change(&db, &format!("promote {} --with-followers", events[0].id)).expect_status(0);
-
-    let mut screens = Screens::new();
-    for (rate, is_advised) in [("2/s", true), ("1/s", false)] {
-        let preview = run(
-            &db,
-            &format!("replay --status promoted --rate {rate} --dry-run"),
-        );
-        let text = format!("{}{}", preview.stdout, preview.stderr);
-        assert_eq!(text.contains("`--rate 1/s`"), is_advised, "{text}");
-        screens.add(&preview);
-    }
-}
-
-#[suite::test(era(S))]
-async fn a_paced_replay_of_stored_events_warns_like_its_dry_run(db: TestDatabase) {
-    let mut worker = Worker::start(&db).await;
-    for (ids, is_reordered) in [([1, 3, 2], true), ([1, 2, 3], false)] {
-        let events = Message::events_with_ids(ids);
-        for event in &events {
-            db.insert(event.inbox_row()).await;
-            worker.claim_received().await;
-        }
-        for event in &events {
-            let error = Some("System.TimeoutException: no answer");
-            let letter = worker.dead_letter(WorkTable::Inbox, event.id, error);
-            letter.await.unwrap();
-        }
-        db.execute("UPDATE wh_dead_letters SET recovery_status = 2 WHERE recovery_status = 0")
-            .await;
-
-        for flag in ["--dry-run", "--yes"] {
-            let stream = events[0].stream;
-            let replay = run(&db, &format!("replay --stream {stream} --rate 1/s {flag}"));
-            let warns = replay.stderr.contains("may run out of order");
-            assert_eq!(warns, is_reordered, "{replay:#?}");
-        }
-    }
+    // A later event that is already waiting would be stored first.
+    let events = receive(&db, [2, 1, 3]).await;
+    run_change(&db, &format!("promote {}", events[0].id)).expect_status(0);
+    replay.run().expect_status(6);
 }
 
 #[suite::test(era(S))]
@@ -190,19 +123,4 @@ async fn releasing_a_head_warns_if_its_followers_will_be_reordered(db: TestDatab
         service.work().await;
         assert_eq!(numbers(&events, &service.ran), ids);
     }
-}
-
-#[suite::test(era(S))]
-async fn imports_that_are_handed_over_one_by_one_get_the_warning(db: TestDatabase) {
-    Worker::start(&db).await;
-    for mut event in Message::events_with_ids([2, 1]) {
-        event.is_sequenced = true;
-        let options = BrokerImport {
-            has_session: true,
-            ..BrokerImport::default()
-        };
-        event.import(&db, options).await;
-    }
-
-    Screens::new().add(&run(&db, "replay --all --chunk 1 --yes"));
 }

@@ -33,7 +33,7 @@ struct CanaryWait {
     started_at: Option<Instant>,
 }
 
-impl Pacer {
+impl Pacer<'_> {
     /// Lets the canary go first, and waits for its outcome.
     pub(super) async fn run_canary(&mut self, context: &mut Context<'_>) -> Result<CanaryStatus> {
         let mut wait = CanaryWait {
@@ -138,7 +138,7 @@ impl Pacer {
                 "canary: {step}; the rest follow if it passes (timeout: {timeout})"
             ));
             context.console.note(BLIND_SPOT);
-            context.note_if_demo_is_idle();
+            context.start_demo_service();
             Instant::now()
         });
 

@@ -10,6 +10,7 @@ use uuid::Uuid;
 use self::canary::CanaryStatus;
 use self::pause::{Pause, PauseEnd};
 use super::pace::BulkPace;
+use crate::changes::engine::waves::Waves;
 use crate::domain::change::ItemTally;
 use crate::domain::operation::OperationWait;
 use crate::domain::outcome::Progress;
@@ -72,7 +73,7 @@ struct RefailureCounts {
 }
 
 /// Enforces the limits and stop conditions during one run of an operation.
-pub struct Pacer {
+pub struct Pacer<'w> {
     pace: BulkPace,
     spec: OperationSpec,
     operation: Uuid,
@@ -98,13 +99,18 @@ pub struct Pacer {
     /// Whether the operation was resumed automatically, so that no operator has seen the earlier
     /// failures.
     is_continuation: bool,
-    pause: Pause,
+    pause: Pause<'w>,
     /// The latest count of messages that failed again.
     pub refailed_count: Option<usize>,
 }
 
-impl Pacer {
-    pub fn new(pace: BulkPace, spec: &OperationSpec, is_continuation: bool) -> Self {
+impl<'w> Pacer<'w> {
+    pub fn new(
+        pace: BulkPace,
+        spec: &OperationSpec,
+        is_continuation: bool,
+        waves: &'w mut Waves,
+    ) -> Self {
         let now = Instant::now();
         Self {
             pace,
@@ -119,7 +125,7 @@ impl Pacer {
             baseline: None,
             not_done_before: is_continuation.then_some(0),
             is_continuation,
-            pause: Pause::new(spec.operation_id),
+            pause: Pause::new(spec.operation_id, waves),
             refailed_count: None,
         }
     }
@@ -131,8 +137,14 @@ impl Pacer {
         chunk_size: u32,
         tally: ItemTally,
     ) -> Result<PacerStep> {
+        self.pause.waves.keep_going(context).await;
         let step = self.find_next_step(context, chunk_size, tally).await?;
         self.pause.end(context).await?;
+        if context.store.progress().is_stop_postponed() {
+            return Ok(PacerStep::Stop(EarlyStop::new(
+                "the command was interrupted or has timed out".to_owned(),
+            )));
+        }
         Ok(step)
     }
 

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use uuid::Uuid;
 
+use crate::changes::engine::waves::Waves;
 use crate::domain::operation::OperationWait;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
@@ -13,8 +14,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How often to renew the published wait. Readers believe it for 30 seconds.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(10);
 
-pub(super) struct Pause {
+pub(super) struct Pause<'w> {
     operation: Uuid,
+    /// They go on during every wait.
+    pub waves: &'w mut Waves,
     /// What other terminals were last told, and when.
     published: Option<(OperationWait, Instant)>,
 }
@@ -23,14 +26,15 @@ pub(super) struct Pause {
 pub(super) enum PauseEnd {
     /// It is time to look again at what the operation is waiting for.
     Elapsed,
-    /// Somebody has cancelled or finished the operation.
+    /// Somebody has cancelled or finished the operation, or stopped this command.
     OperationEnded,
 }
 
-impl Pause {
-    pub fn new(operation: Uuid) -> Self {
+impl<'w> Pause<'w> {
+    pub fn new(operation: Uuid, waves: &'w mut Waves) -> Self {
         Self {
             operation,
+            waves,
             published: None,
         }
     }
@@ -54,6 +58,10 @@ impl Pause {
         }
 
         tokio::time::sleep(POLL_INTERVAL).await;
+        self.waves.keep_going(context).await;
+        if context.store.progress().is_stop_postponed() {
+            return Ok(PauseEnd::OperationEnded);
+        }
 
         let standing = context
             .store

@@ -204,11 +204,7 @@ fn describe(preview: &Preview, action: ChangeAction, total: u64) -> Option<KeyPr
             "{at_risk} of {total} can be {changed}, but may run after newer messages."
         )),
         _ => {
-            let in_order = if at_risk > 0 && !preview.may_be_reordered {
-                " in order"
-            } else {
-                ""
-            };
+            let in_order = if at_risk > 0 { " in order" } else { "" };
             sentences.push(format!("{safe} of {total} can be {changed}{in_order}."));
             if at_risk > 0 {
                 sentences.push(format!("{at_risk} may run after newer messages."));

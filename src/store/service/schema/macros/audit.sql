@@ -28,6 +28,14 @@ item_at($operation_id, $ordinal) :=
 operation_of($item) :=
     SELECT * FROM readable_operations AS recorded WHERE recorded.operation_id = $item.operation_id OFFSET 0;
 
+-- Whether it is the park that the screens suggest after a rejected publish.
+is_park_of_rejected($operation) :=
+    ($operation.action = 'park' AND $operation.selection -> 'filter'
+        = jsonb_build_object('table', ARRAY['outbox'], 'error-matches', ARRAY[lasting_rejection()])) IS TRUE;
+
+-- Whether it is the park, the promotion or the replay that `unpark --trial` has made.
+is_step_of_trial($operation) := ($operation.selection -> 'trial' = 'true') IS TRUE;
+
 -- Whether the item's row images have not been pruned or erased.
 has_images($item) := $item.before IS NOT NULL OR jsonb_typeof($item.after) <> 'null';
 

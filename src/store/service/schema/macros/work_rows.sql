@@ -26,7 +26,13 @@ is_due($row) := $row.scheduled_for IS NULL OR $row.scheduled_for <= now();
 queued_type_of($row) := coalesce(unversioned_type($row.message_type), $row.perspective_name, '');
 -- Whether it was set aside (domain/claim_window.rs), and hasn't been claimed since.
 has_aside_mark($row) :=
-    ($row.instance_id IS NULL AND $row.lease_expiry = aside_mark() OR $row.instance_id = aside_hold_instance()) IS TRUE;
+    ($row.instance_id IS NULL AND $row.lease_expiry IN (aside_mark(), wave_mark($row.scheduled_for))
+     OR $row.instance_id = aside_hold_instance()) IS TRUE;
+
+-- Whether it was set aside as a later wave of a replay (domain/replay/waves.rs).
+is_in_wave($row) := ($row.instance_id IS NULL AND $row.lease_expiry = wave_mark($row.scheduled_for)) IS TRUE;
+
+wave_mark($schedule) := $schedule - wave_mark_offset();
 
 is_set_aside($row) := is_postponed($row) AND has_aside_mark($row);
 

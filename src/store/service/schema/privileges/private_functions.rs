@@ -19,7 +19,7 @@ queries! {
           AND has_function_privilege('public', p.oid, 'EXECUTE')"];
 }
 
-const NAMES: [&str; 22] = [
+const NAMES: [&str; 24] = [
     "abandon_request",
     "adopt_environment_of_runners",
     "append_audit",
@@ -27,6 +27,7 @@ const NAMES: [&str; 22] = [
     "cancel_operation",
     "cancel_request",
     "decide_operation",
+    "ends_waves",
     "erase_items",
     "extend_chain",
     "has_repair_in_effect",
@@ -40,6 +41,7 @@ const NAMES: [&str; 22] = [
     "request_missing_approvals",
     "require_full_view",
     "require_read_committed",
+    "serves_trial",
     "submit_request",
     "use_approval",
 ];

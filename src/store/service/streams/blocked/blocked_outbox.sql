@@ -6,9 +6,10 @@
 -- other of its stream waits has been left behind, and takes precedence as the head.
 WITH suspect AS NOT MATERIALIZED (
     SELECT w.stream_id, w.message_id, w.created_at, w.emission_position, is_postponed(w) AS is_postponed,
-           is_parked(w) IS TRUE OR is_set_aside(w) AS needs_release, w.coalesce_group IS NOT NULL AS is_grouped,
+           is_parked(w) IS TRUE OR is_set_aside(w) AND NOT is_in_wave(w) AS needs_release,
+           w.coalesce_group IS NOT NULL AS is_grouped,
            $is_thorough AND is_overdue_for_grouping(w) AS is_overdue,
-           is_set_aside(w) AND (
+           is_set_aside(w) AND NOT is_in_wave(w) AND (
                w.scheduled_for > max(w.scheduled_for) FILTER (WHERE has_own_wait(w)) OVER (PARTITION BY w.stream_id)
            ) IS TRUE AS is_left_behind
     FROM outbox_part AS w

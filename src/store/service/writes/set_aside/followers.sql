@@ -15,7 +15,8 @@ WITH queued AS MATERIALIZED (
                )
            END IS TRUE AS is_stopped
     FROM {table} AS r
-    WHERE r.stream_id = ANY (ARRAY(
+    -- Only their replay releases later waves.
+    WHERE NOT is_in_wave(r) AND r.stream_id = ANY (ARRAY(
         SELECT DISTINCT b.stream_id FROM {table} AS b WHERE b.stream_id = ANY ($streams) AND b.scheduled_for > now()
         ORDER BY b.stream_id
     ))
