@@ -6,20 +6,28 @@ use crate::invocation::{CommandId, Flag, Invocation};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 
-/// Refuses a change that goes to production only because a variable is empty, unless a prompt will
-/// name the database.
+/// Refuses a change whose database is in doubt, unless someone will see its preview and confirm it.
 pub(super) fn refuse_accidental_change(
-    context: &Context<'_>,
+    context: &mut Context<'_>,
     invocation: &Invocation,
 ) -> Result<()> {
     let will_prompt = context.console.is_interactive()
         && invocation.command.spec().prompts
         && !invocation.has(Flag::Yes)
         && !invocation.has(Flag::PlanOnly);
-    if !invocation.is_change() || will_prompt {
-        return Ok(());
+    if invocation.is_change() && !will_prompt {
+        return prompt::refuse_ambiguous_target(context);
     }
-    prompt::refuse_empty_target(context)
+
+    if let Some(rival) = context.settings.rival_variable
+        && (invocation.is_change() || invocation.has(Flag::DryRun))
+    {
+        let target = &context.settings.target;
+        context.console.warn(&format!(
+            "{rival}, but the default profile is used ({target}); without a prompt, a change needs `--profile`"
+        ));
+    }
+    Ok(())
 }
 
 /// Whether the command runs the steps of a runbook, each of which names its own target.
@@ -37,10 +45,4 @@ pub(super) async fn name_target(context: &mut Context<'_>) {
     // Changes of our own schema need no service.
     let service = context.store.read(read).await;
     prompt::warn_about_target(context, service.as_deref().unwrap_or("whizbang_operator"));
-
-    if let Some(variable) = context.settings.empty_target_variable(&context.env) {
-        context.console.warn(&format!(
-            "{variable} is set but empty, so the real run is refused unless a prompt confirms it"
-        ));
-    }
 }

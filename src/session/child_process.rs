@@ -7,6 +7,7 @@ use tokio::process::Child;
 use crate::base::duration;
 use crate::platform::process::ask_to_stop;
 use crate::session::context::Context;
+use crate::settings::rival::RivalVariable;
 use crate::settings::{Env, PARENT_SERVER};
 
 /// How long a child gets to cancel its statement after a timeout or a request to stop.
@@ -68,9 +69,9 @@ pub fn build_environment<'v>(
 
     let env = env.without_empty_vars();
     // The child has to refuse the same changes as its parent would.
-    match context.settings.empty_target_variable(&context.env) {
-        Some(name) => env.with_var(name, ""),
-        None => env,
+    match context.settings.rival_variable {
+        Some(RivalVariable::Empty(name)) => env.with_var(name, ""),
+        _ => env,
     }
 }
 

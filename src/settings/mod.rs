@@ -32,6 +32,7 @@ mod profile;
 pub mod resolve;
 mod retention;
 mod risks;
+pub mod rival;
 mod saga;
 mod server_options;
 mod servers;

@@ -14,6 +14,7 @@ use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
 use super::problems::ConfigProblems;
 use super::profile::{self, SelectedSource, applies_to};
+use super::rival::{self, RivalVariable};
 use super::saga::SagaFile;
 use super::target::{self, ConnectTarget};
 use super::variables::VARIABLES;
@@ -44,6 +45,8 @@ pub struct Settings {
     /// The default profile, if it is a production profile and a variable (the origin) overrides it
     /// with another database.
     pub overridden_production_profile: Option<Sourced<String>>,
+    /// The variable that contradicts the default profile, if that profile is in use.
+    pub rival_variable: Option<RivalVariable>,
     pub schemas: Sourced<ServiceScope>,
     /// The template for links to a message's trace.
     pub trace_url: Option<Sourced<String>>,
@@ -95,15 +98,6 @@ impl Settings {
         self.profile
             .as_ref()
             .is_some_and(|name| demo::is_demo(&name.value))
-    }
-
-    /// The variable that was probably meant to choose a database, if it is empty and the default
-    /// profile for production is used instead.
-    pub fn empty_target_variable(&self, env: &Env) -> Option<&'static str> {
-        let origin = &self.profile.as_ref()?.origin;
-        let is_default = !matches!(origin, Origin::Flag(_) | Origin::Variable(_));
-        let mut names = ["WHIZBANG_DATABASE_URL", "WHIZBANG_PROFILE"].into_iter();
-        names.find(|name| is_default && self.is_production() && env.is_set_but_empty(name))
     }
 
     /// Whether the profile says that it is production, or else has an environment of that name.
@@ -353,8 +347,13 @@ impl SettingSources<'_> {
             .redact_keys
             .unwrap_or_else(|| Sourced::default(Vec::new()));
 
+        let target = target?;
+        let is_default = profile
+            .is_some_and(|it| !matches!(it.name.origin, Origin::Flag(_) | Origin::Variable(_)));
+
         Some(Settings {
-            target: target?,
+            rival_variable: is_default.then(|| rival::find(&target, self.env)).flatten(),
+            target,
             profile: profile.map(|profile| profile.name.clone()),
             environment: self.profile_value(|file| file.environment.clone()),
             production: self.profile_value(|file| file.production),

@@ -173,18 +173,16 @@ fn ask_which_items(
     }
 }
 
-/// Fails if the target is production only because a variable is empty.
-pub fn refuse_empty_target(context: &Context<'_>) -> Result<()> {
-    let Some(variable) = context.settings.empty_target_variable(&context.env) else {
+/// Fails if a variable suggests that the default profile isn't what was meant.
+pub fn refuse_ambiguous_target(context: &Context<'_>) -> Result<()> {
+    let Some(rival) = context.settings.rival_variable else {
         return Ok(());
     };
 
     let target = &context.settings.target;
-    let message = format!(
-        "{variable} is set but empty, so this change would go to the default profile, which is \
-         production ({target})"
-    );
-    Err(Error::config(message).hint("give the variable a value, or pass `--profile`"))
+    let message = format!("{rival}, but this change would go to the default profile ({target})");
+    Err(Error::config(message)
+        .hint("pass `--profile` or `--database-url` to say which database you mean"))
 }
 
 /// Warns if the target is in production, or replaces a default profile that is.

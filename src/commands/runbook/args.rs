@@ -127,7 +127,7 @@ impl RunbookArgs {
     ) -> Result<Conclusion> {
         if let Some(name) = &self.retire {
             if self.yes && !self.dry_run {
-                prompt::refuse_empty_target(context)?;
+                prompt::refuse_ambiguous_target(context)?;
             }
             let flags = ChangeArgs {
                 reason: self.reason.clone(),

@@ -77,7 +77,7 @@ impl RunbookRun<'_> {
             && !self.dry_run
             && accesses.any(|it| it.makes_change && it.dry_run_flag.is_some())
         {
-            prompt::refuse_empty_target(context)?;
+            prompt::refuse_ambiguous_target(context)?;
         }
 
         let spec = if makes_changes && !self.dry_run {

@@ -206,7 +206,7 @@ async fn a_repeated_replay_ignores_only_what_the_service_will_take(db: TestDatab
 }
 
 #[suite::test(era(S))]
-async fn an_empty_variable_changes_nothing_in_production(db: TestDatabase) {
+async fn a_script_does_not_guess_between_a_variable_and_the_default_profile(db: TestDatabase) {
     db.insert(Row::outbox()).await;
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("job.toml");
@@ -251,7 +251,14 @@ async fn an_empty_variable_changes_nothing_in_production(db: TestDatabase) {
     prompt.expect("database name");
     prompt.send_line(db.name());
     prompt.finish().expect_status(0);
-    prepare(variable, false, &job).run().expect_status(0);
+    prepare(variable, false, &job).run().expect_status(78);
+    let with_url = |url: &str| {
+        let park = prepare("PGDATABASE", false, "park --all --yes");
+        park.env("DATABASE_URL", url).run()
+    };
+    let refusal = with_url("postgresql:///staging").expect_status(78);
+    refusal.assert_stderr_contains("DATABASE_URL names another database");
+    with_url(&db.operator_url()).expect_status(0);
     prepare(variable, true, &format!("{job} --profile main"))
         .run()
         .expect_status(0);
