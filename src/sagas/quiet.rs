@@ -48,11 +48,20 @@ impl QuietHistory {
             return None;
         }
 
-        Some(format!(
-            "it may still be in progress, so it has to stay unchanged for {} first",
-            format_coarse(self.period)
-        ))
+        Some(describe_period(self.period))
     }
+}
+
+pub fn describe_period(period: Duration) -> String {
+    let period = format_coarse(period);
+    format!("it may still be in progress, so it has to stay unchanged for {period} first")
+}
+
+/// What a run has learned about how quiet the sagas of its kind are.
+pub enum Sightings {
+    Of(Vec<SagaSighting>),
+    /// No instance may claim work, so even the sagas that it hasn't examined have made no progress.
+    ServiceIsDown,
 }
 
 /// Records what this run has seen, unless it is a dry run or the role may not.
@@ -60,17 +69,19 @@ pub async fn record(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
     scope: FindingScope<'_>,
-    sightings: &[SagaSighting],
+    sightings: Sightings,
 ) -> Result<()> {
-    if definition.quiet_period.is_none() || scope.mode == CommitMode::DryRun || sightings.is_empty()
-    {
+    if definition.quiet_period.is_none() || scope.mode == CommitMode::DryRun {
         return Ok(());
     }
 
-    let recorded = context
-        .store
-        .record_sightings(scope.service, &definition.name, sightings);
-    match recorded.await {
+    let (store, saga) = (&mut context.store, &definition.name);
+    let recorded = match sightings {
+        Sightings::Of(sagas) if sagas.is_empty() => Ok(()),
+        Sightings::Of(sagas) => store.record_sightings(scope.service, saga, &sagas).await,
+        Sightings::ServiceIsDown => store.forget_sightings(scope.service, saga).await,
+    };
+    match recorded {
         // The warning about the findings has already said so.
         Err(error) if error.status() == ExitStatus::Forbidden => Ok(()),
         result => result,

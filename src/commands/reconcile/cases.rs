@@ -123,6 +123,13 @@ impl SagaCase {
         self.proposal == Some(RepairProposal::Make(SagaRepair::Compensate))
     }
 
+    /// The saga, its amount and its details, on one line.
+    pub(super) fn describe_briefly(&self) -> String {
+        let money = self.saga.as_ref().and_then(Saga::money);
+        let parts = [Some(self.saga_id.clone()), money, self.describe_details()];
+        Vec::from_iter(parts.into_iter().flatten()).join("  ")
+    }
+
     pub(super) fn needs_person(&self) -> bool {
         matches!(
             self.proposal,
@@ -426,6 +433,8 @@ pub(super) struct Reconciliation {
     pub unchecked_invariants: Vec<(String, Error)>,
     /// Whether repairs were left for the next run because the calls of others had failed.
     pub has_stopped: bool,
+    /// Whether repairs were withdrawn because no instance may claim work.
+    pub awaits_service: bool,
 }
 
 impl Reconciliation {

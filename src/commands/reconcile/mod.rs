@@ -29,6 +29,7 @@ use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeArgs;
+use crate::invocation::suggest::command;
 use crate::invocation::suggest::quote;
 use crate::sagas::aftermath::{self, Aftermath};
 use crate::sagas::findings::FindingScope;
@@ -46,9 +47,6 @@ const DEFAULT_LIMIT: u32 = 500;
 
 #[derive(Args, Clone, Debug)]
 #[command(
-    mut_arg("yes", |arg| {
-        arg.help("Skip the confirmation prompt (--apply only prompts on a terminal)")
-    }),
     mut_arg("dry_run", |arg| arg.help("Only propose repairs, even with --apply, and record no \
                                        findings")),
     mut_arg("expect", |arg| {
@@ -196,7 +194,6 @@ impl ReconcileArgs {
 
         check_expected(result.proposed_count(), self.change.expect)?;
         if !apply {
-            self.warn_in_dry_run(context, &result).await;
             return report::print(context, &run, &result, prober, RepairIntent::Propose);
         }
 
@@ -215,6 +212,16 @@ impl ReconcileArgs {
         report_news(context, &news::describe(&definition, &result));
         let status = outcome?;
         fail_if_stopped(context)?;
+        // A job that could repair nothing must not count as having worked.
+        if result.awaits_service && limits.max_repairs > 0 {
+            return Err(Error::conflict(
+                "no new repair was made, because no instance may claim work",
+            )
+            .hint(format!(
+                "start the service, or decide about one saga with {}",
+                command!("saga compensate ID")
+            )));
+        }
         Ok(status)
     }
 
@@ -231,6 +238,9 @@ impl ReconcileArgs {
         context.actor()?;
         let limits = self.limits(context);
         result.put_paid_first();
+        if limits.max_repairs > 0 {
+            result.ask_about_early(context, definition)?;
+        }
         let preview = repairs::preview(context, definition, result, limits).await?;
         if !preview.due.is_empty() {
             let reason = preview.confirm(context, service, &self.change)?;
@@ -244,16 +254,6 @@ impl ReconcileArgs {
             refresh_findings(context, definition, service).await;
         }
         Ok(())
-    }
-
-    async fn warn_in_dry_run(&self, context: &mut Context<'_>, result: &Reconciliation) {
-        let limits = self.limits(context);
-        if self.apply
-            && let Some(warning) =
-                repairs::warn_about_stopped_service(context, result, limits).await
-        {
-            context.console.warn(&as_clause(&warning));
-        }
     }
 
     /// Rejects unknown columns and warns about unused flags, before any work is done.

@@ -8,7 +8,6 @@ use crate::base::text::counted;
 use crate::changes::consent::prompt::{self, ConfirmationQuestion};
 use crate::changes::{reason_before_preview, resolve_reason};
 use crate::domain::change::ChangeAction;
-use crate::domain::saga::Saga;
 use crate::domain::saga::repair::RepairProposal;
 use crate::error::Result;
 use crate::flags::reason::{ActionReason, ChangeArgs};
@@ -30,8 +29,6 @@ pub(super) struct RepairPreview<'c> {
 }
 
 impl RepairPreview<'_> {
-    /// Prompts on a terminal. Unattended runs don't need `--yes`, because existing jobs lack it.
-    ///
     /// Returns the reason for the repairs, which is asked for after the preview.
     pub fn confirm(
         &self,
@@ -46,8 +43,7 @@ impl RepairPreview<'_> {
             ready_count,
         };
 
-        let is_confirmed = flags.yes || !context.console.is_interactive();
-        if !prompt::must_ask(context, &question, is_confirmed)? {
+        if !prompt::must_ask(context, &question, flags.yes)? {
             // Nobody is asked, but the warnings must still come before money moves.
             for warning in &self.warnings {
                 context.console.warn(&as_clause(warning));
@@ -93,11 +89,7 @@ impl RepairPreview<'_> {
         }
         let entries = groups.into_iter().map(|((verb, effect), cases)| {
             let mut details = vec![effect];
-            for case in &cases {
-                let money = case.saga.as_ref().and_then(Saga::money);
-                let parts = [Some(case.saga_id.clone()), money, case.describe_details()];
-                details.push(Vec::from_iter(parts.into_iter().flatten()).join("  "));
-            }
+            details.extend(cases.iter().map(|case| case.describe_briefly()));
 
             Entry::new(format!("{verb} {}", cases.len()))
                 .cell(sum_amounts(&cases).to_string())

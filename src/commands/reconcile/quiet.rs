@@ -8,12 +8,16 @@ use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::repair::RepairProposal;
 use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::error::Result;
+use crate::output::format::Screen;
+use crate::output::terminal::confirm;
 use crate::sagas::activity;
 use crate::sagas::findings::FindingScope;
-use crate::sagas::quiet::{self, QuietHistory};
+use crate::sagas::quiet::{self, QuietHistory, Sightings};
 use crate::session::context::Context;
+use crate::store::ReadTx;
 use crate::store::operator::quiet_sagas::SagaSighting;
 use crate::store::service::sagas::messages::SagaItemScope;
+use crate::store::service::streams::delays::may_any_instance_claim;
 
 impl Reconciliation {
     /// Looks at the messages of the cases. This comes after the probes, so that the recorded time
@@ -31,6 +35,13 @@ impl Reconciliation {
         let ids = cases.iter().map(|case| case.saga_id.clone()).collect();
         let history = QuietHistory::fetch(context, definition, ids).await?;
 
+        // A standby can't see all signs of life, and can't repair anything either.
+        let read = async |tx: &mut ReadTx<'_>| {
+            Ok(tx.capabilities().is_standby || may_any_instance_claim(tx).await?)
+        };
+        let is_working = context.store.read(read).await?;
+        let history = history.filter(|_| is_working);
+
         let mut sightings = Vec::new();
         for (case, activity) in cases.iter_mut().zip(activities) {
             case.activity = activity;
@@ -39,7 +50,65 @@ impl Reconciliation {
                 activity::abbreviate(context, &need.message);
             }
         }
-        quiet::record(context, definition, scope, &sightings).await
+
+        if is_working {
+            return quiet::record(context, definition, scope, Sightings::Of(sightings)).await;
+        }
+
+        self.wait_for_service();
+        quiet::record(context, definition, scope, Sightings::ServiceIsDown).await
+    }
+
+    /// While the service is down, a saga that is under way looks like one that is stuck. An interrupted
+    /// repair has been decided, so it goes on.
+    fn wait_for_service(&mut self) {
+        for case in &mut self.cases {
+            if matches!(case.proposal, Some(RepairProposal::Make(_)))
+                && case.resumable_repair().is_none()
+            {
+                let why = "no instance may claim work, so it may only be waiting for the service";
+                case.proposal = Some(RepairProposal::Wait(why.to_owned()));
+                self.awaits_service = true;
+            }
+        }
+    }
+
+    /// Asks whether to include the compensations that a job would postpone. Enter leaves them out.
+    pub(super) fn ask_about_early(
+        &mut self,
+        context: &mut Context<'_>,
+        definition: &SagaDefinition,
+    ) -> Result<()> {
+        let early = Vec::from_iter(
+            self.cases
+                .iter_mut()
+                .filter(|case| case.is_early && case.has_proposed_repair()),
+        );
+        let Some(period) = definition.quiet_period.filter(|_| !early.is_empty()) else {
+            return Ok(());
+        };
+
+        let mut screen = Screen::with_headline(format!(
+            "{} may still be in progress, because a published message leaves no trace.",
+            counted(early.len(), "saga", "sagas")
+        ));
+        screen.line(format!(
+            "A scheduled run would wait {}.",
+            format_coarse(period)
+        ));
+        screen.indented(|list| {
+            list.lines(early.iter().map(|case| case.describe_briefly()));
+        });
+        context.console.show_before_prompt(&screen);
+        context.console.prepare_prompt();
+
+        let them = if early.len() == 1 { "it" } else { "them" };
+        if !confirm(&format!("Include {them} anyway?"))? {
+            for case in early {
+                case.proposal = Some(RepairProposal::Wait(quiet::describe_period(period)));
+            }
+        }
+        Ok(())
     }
 }
 
@@ -99,20 +168,4 @@ impl SagaCase {
             self.need = Some(need);
         }
     }
-}
-
-/// Tells a person about the compensations that a job would postpone.
-pub(super) fn warn_about_early<'c>(
-    definition: &SagaDefinition,
-    cases: impl IntoIterator<Item = &'c SagaCase>,
-) -> Option<String> {
-    let period = format_coarse(definition.quiet_period?);
-    let count = cases.into_iter().filter(|case| case.is_early).count();
-    let sagas = counted(count, "saga", "sagas");
-    (count > 0).then(|| {
-        format!(
-            "{sagas} may still be in progress, because a published message leaves no trace. A \
-             scheduled run would wait {period}."
-        )
-    })
 }

@@ -3,7 +3,6 @@
 use super::ReconcileLimits;
 use super::cases::{Reconciliation, SagaCase};
 use super::preview::RepairPreview;
-use super::quiet::warn_about_early;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::repair::RepairProposal;
 use crate::error::Result;
@@ -13,9 +12,7 @@ use crate::sagas::repair::{
     self, CallOutcome, JobFindings, RepairHistory, RepairInitiator, RepairTask,
 };
 use crate::session::context::Context;
-use crate::store::ReadTx;
 use crate::store::postgres::named_lock::NamedLock;
-use crate::store::service::health::instances;
 
 /// The other system is probably down after this many failed calls in a row. Each further call would
 /// leave a repair that only a person can retry.
@@ -46,9 +43,6 @@ pub(super) async fn preview<'c>(
         max_repairs: limits.max_repairs,
         warnings: Vec::new(),
     };
-
-    let outage = warn_about_stopped_service(context, reconciliation, limits).await;
-    preview.warnings.extend(outage);
 
     let mut new_repair_count = 0;
     for case in &reconciliation.cases {
@@ -81,29 +75,7 @@ pub(super) async fn preview<'c>(
         .collect();
     let unbound = unbound.into_iter().flatten().next();
     preview.warnings.extend(unbound.map(str::to_owned));
-
-    let early = warn_about_early(definition, preview.due.iter().copied());
-    preview.warnings.extend(early);
     Ok(preview)
-}
-
-/// While no instance runs, a saga that is under way looks like one that is stuck.
-pub(super) async fn warn_about_stopped_service(
-    context: &mut Context<'_>,
-    reconciliation: &Reconciliation,
-    limits: ReconcileLimits,
-) -> Option<String> {
-    if reconciliation.proposed_count().min(limits.max_repairs) == 0 {
-        return None;
-    }
-
-    // A standby can't see all signs of life.
-    let is_stopped = async |tx: &mut ReadTx<'_>| {
-        Ok(!tx.capabilities().is_standby && instances::fetch_live_ids(tx).await?.is_empty())
-    };
-    let is_stopped = context.store.read(is_stopped).await.unwrap_or_default();
-    is_stopped
-        .then(|| "No instance is running, so a saga may only be waiting for the service.".into())
 }
 
 /// Makes as many repairs as the limits allow, and stops early if the participants stop answering,

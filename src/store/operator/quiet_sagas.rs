@@ -28,6 +28,10 @@ queries! {
           AND coalesce(f.saga_id, f.key) = seen.saga_id
           AND (f.quiet_digest IS DISTINCT FROM seen.digest OR f.quiet_since < f.changed_at)"];
 
+    FORGET = ["
+        UPDATE whizbang_operator.findings AS f SET quiet_digest = NULL, quiet_since = NULL
+        WHERE f.service = $service AND f.saga = $saga AND f.state = 'open' AND f.quiet_digest IS NOT NULL"];
+
     RELEASES = ["
         SELECT i.message_id, i.stream_id, coalesce(o.settled_at, now()) AS at
         FROM whizbang_operator.items AS i
@@ -63,6 +67,20 @@ pub struct SagaSighting {
 }
 
 impl Store {
+    /// Records that no saga of this kind is quiet.
+    pub async fn forget_sightings(&mut self, service: &str, saga: &str) -> Result<()> {
+        let forget = async |tx: &mut ReadTx<'_>| {
+            tx.capabilities().require_quiet_sagas()?;
+            let query = statement(FORGET)
+                .param("service", service.to_owned())
+                .param("saga", saga.to_owned());
+            tx.fetch_raw("restart the quiet periods", query)
+                .await
+                .map(drop)
+        };
+        self.write_findings(service, forget).await
+    }
+
     /// Records what a run has seen. A saga whose digest has changed is quiet from now on.
     pub async fn record_sightings(
         &mut self,

@@ -522,7 +522,7 @@ async fn checkouts_fail_in_every_way_and_most_succeed() {
         .execute(&mut *db)
         .await
         .unwrap();
-    run(&["reconcile", "checkout", "--apply", "--reason", "r"]).expect_status(0);
+    run(&["reconcile", "checkout", "--apply", "--reason", "r", "--yes"]).expect_status(0);
 
     let stuck = run(&["saga", "stuck", "--source", "configured", "-o", "json"])
         .expect_status(0)

@@ -2,8 +2,8 @@
 
 use super::guesses::prompt_config;
 use super::posts::Team;
-use super::quiet::{insert_sagas, ship};
-use super::reconcile;
+use super::quiet::{insert_sagas, pass_quiet_period, quiet_config, ship};
+use super::{APPLY, reconcile};
 use crate::saga::repair::REFUND;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
@@ -24,41 +24,40 @@ async fn count_refunds(db: &TestDatabase) -> i64 {
 }
 
 #[suite::test(any_era(S, EPlus))]
-async fn neither_job_reconciles_while_the_service_is_down(db: TestDatabase) {
+async fn no_saga_is_quiet_while_the_service_is_down(db: TestDatabase) {
     insert_sagas::<1>(&db).await;
-    db.insert(Row::gone_instance()).await;
-    let config = prompt_config();
-    let expect_both_to_stop = |status| {
-        for name in ["confirm-repairs", "repair-sagas"] {
-            let steps = run_shipped_job(&db, &config, name).expect_status(status);
-            assert!(steps.json()["data"][1]["exit_code"].is_null(), "{steps:?}");
-        }
-    };
+    let config = quiet_config();
+    let run_job = |name| run_shipped_job(&db, &config, name);
+    run_job("confirm-repairs").expect_status(0);
+    pass_quiet_period(&db).await;
 
-    expect_both_to_stop(1);
-    let acknowledge = "check --ack instances --until +6h --reason deploy".split(' ');
-    Whizbang::new(&db).args(acknowledge).run().expect_status(0);
-    expect_both_to_stop(0);
+    db.execute("DELETE FROM wh_service_instances").await;
+    run_job("confirm-repairs").expect_status(0);
+    run_job("repair-sagas").expect_status(6);
+    reconcile(&db, &prompt_config(), APPLY).expect_status(6);
+    pass_quiet_period(&db).await;
+
+    // The outage doesn't count as quiet.
+    db.insert(Row::live_instance()).await;
+    run_job("repair-sagas").expect_status(0);
     assert_eq!(count_refunds(&db).await, 0);
 
-    // The acknowledgement outlasts the outage, and the old instance is still registered.
-    db.insert(Row::live_instance()).await;
-    run_shipped_job(&db, &config, "repair-sagas").expect_status(0);
+    pass_quiet_period(&db).await;
+    run_job("repair-sagas").expect_status(0);
     assert_eq!(count_refunds(&db).await, 1);
 }
 
-#[suite::test(any_era(S, EPlus))]
-async fn a_repair_warns_only_while_no_instance_is_running(db: TestDatabase) {
-    insert_sagas::<2>(&db).await;
-    let warns = |flags: &[&str]| {
-        let args = [&["--apply", "--max-repairs", "1", "--reason", "r"], flags].concat();
-        let output = reconcile(&db, &prompt_config(), &args);
-        output.stderr.contains("no instance is running")
-    };
+#[suite::test(era(S))]
+async fn nothing_is_paid_without_a_terminal_or_yes(db: TestDatabase) {
+    insert_sagas::<1>(&db).await;
+    let piped = Whizbang::new(&db).config(&prompt_config());
 
-    assert!(warns(&["--dry-run"]) && warns(&[]));
-    db.insert(Row::live_instance()).await;
-    assert!(!warns(&["--dry-run"]) && !warns(&[]));
+    piped
+        .args("reconcile checkout --apply --reason r".split(' '))
+        .run()
+        .expect_status(5);
+
+    assert_eq!(count_refunds(&db).await, 0);
 }
 
 /// Runs the nightly job two days after its last success, with a refund that always fails.

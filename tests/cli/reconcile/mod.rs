@@ -31,15 +31,22 @@ fn config_with_policy(policy: &str) -> String {
 }
 
 fn reconcile(db: &TestDatabase, config: &str, extra_args: &[&str]) -> Output {
-    let args = [
-        &["reconcile", "checkout", "--rate", "1000", "-o", "json"],
-        extra_args,
-    ]
-    .concat();
+    let mut args = vec!["reconcile", "checkout", "--rate", "1000", "-o", "json"];
+    args.extend(extra_args);
+    if args.contains(&"--apply") && !args.contains(&"--yes") {
+        args.push("--yes");
+    }
     Whizbang::new(db).config(config).args(args).run()
 }
 
-const APPLY: &[&str] = &["--apply", "--max-repairs", "10", "--reason", "nightly"];
+const APPLY: &[&str] = &[
+    "--apply",
+    "--max-repairs",
+    "10",
+    "--reason",
+    "nightly",
+    "--yes",
+];
 
 #[suite::test(quick)]
 async fn a_saga_past_its_deadline_is_proposed_and_then_repaired_once() {

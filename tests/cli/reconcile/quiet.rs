@@ -78,7 +78,7 @@ pub(super) fn undecided(saga: Uuid) -> Row {
         .column("recovery_status", 2)
 }
 
-async fn pass_quiet_period(db: &TestDatabase) {
+pub(super) async fn pass_quiet_period(db: &TestDatabase) {
     db.execute(
         "UPDATE whizbang_operator.findings
          SET quiet_since = quiet_since - interval '1 hour', changed_at = changed_at - interval '1 hour'",
@@ -331,8 +331,15 @@ async fn a_person_need_not_wait_and_is_not_asked_in_vain(db: TestDatabase) {
 
     let with_reason = program().args(["--reason", "r"]);
     let mut terminal = with_reason.spawn_on_terminal();
+    terminal.expect("Include them anyway?");
+    terminal.send_line("");
+    terminal.finish().expect_status(0);
+
+    let mut terminal = with_reason.spawn_on_terminal();
     terminal.expect("may still be in progress");
     terminal.expect("[y/N]");
+    terminal.send_line("y");
+    terminal.expect("Continue? [y/N]");
     db.insert(undecided(disturbed)).await;
     terminal.send_line("y");
     terminal.finish().expect_status(3);
@@ -348,7 +355,9 @@ async fn a_person_need_not_wait_and_is_not_asked_in_vain(db: TestDatabase) {
     .await;
     let only_one = program().args(["--id", &waiting.to_string(), "--reason", "r"]);
     let mut terminal = only_one.spawn_on_terminal();
-    terminal.expect("[y/N]");
+    terminal.expect("anyway? [y/N]");
+    terminal.send_line("y");
+    terminal.expect("Continue? [y/N]");
     terminal.send_line("y");
     terminal.finish();
     let plan: String = db

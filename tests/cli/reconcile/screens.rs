@@ -72,7 +72,7 @@ async fn only_the_named_sagas_are_repaired() {
     let cases = proposed["data"].as_array().unwrap();
     let id = cases.last().unwrap()["saga_id"].as_str().unwrap();
 
-    let apply = command(&db).args(["--apply", "--reason", "r", "-o", "json"]);
+    let apply = command(&db).args(["--apply", "--yes", "--reason", "r", "-o", "json"]);
     let output = apply.args(["--id", id, "--id", "no-such-saga"]).run();
     output.assert_stderr_contains("no-such-saga");
     assert_eq!(output.json()["data"].as_array().unwrap().len(), 1);

@@ -227,7 +227,8 @@ async fn a_job_shows_the_details_and_replaces_its_plan_if_they_change() {
     prompt.finish().expect_status(3);
 
     team.db.execute("UPDATE captures SET amount = 10").await;
-    job.run()
+    job.args(["--yes"])
+        .run()
         .assert_stderr_contains("has changed from 12.50 to 10");
     assert_eq!(
         repair_operations(&team.db).await,

@@ -370,7 +370,7 @@ async fn a_job_that_needs_approval_repairs_nothing() {
 
     let output = Whizbang::new(&db)
         .config(&config)
-        .args(["reconcile", "checkout", "--apply"])
+        .args(["reconcile", "checkout", "--apply", "--yes"])
         .args(["--reason", "r", "-o", "json"])
         .run()
         .expect_status(3);

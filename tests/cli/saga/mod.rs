@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
-use crate::support::row::time;
+use crate::support::row::{Row, time};
 
 mod complete;
 mod library;
@@ -50,7 +50,7 @@ SELECT data->>'ReturnId' AS saga_id, data->>'State' AS state, \
 """
 "#;
 
-/// Creates the saga tables, without rows.
+/// Creates the saga tables without rows, and an instance that stays alive, because nothing is repaired otherwise.
 pub async fn create_tables(db: &TestDatabase) {
     db.execute(
         "CREATE TABLE orders_svc.checkouts (id uuid PRIMARY KEY, state text, version bigint,
@@ -61,6 +61,11 @@ pub async fn create_tables(db: &TestDatabase) {
            at timestamptz);
          CREATE TABLE orders_svc.captures (checkout uuid, amount numeric);
          CREATE TABLE orders_svc.wh_per_returns (stream_id uuid, data jsonb)",
+    )
+    .await;
+    db.insert(Row::live_instance()).await;
+    db.execute(
+        "UPDATE orders_svc.wh_service_instances SET last_heartbeat_at = now() + interval '1 day'",
     )
     .await;
 }

@@ -56,7 +56,9 @@ async fn reconcile_suggests_the_command_that_confirms_it() {
 
     let proposal = refund.run(&["reconcile", "checkout"]).expect_status(0);
     let suggestion: Vec<&str> = proposal.next_steps()[0].split(' ').collect();
-    refund.run(&suggestion).expect_status(0);
+    refund
+        .run(&[&suggestion[..], &["--yes"]].concat())
+        .expect_status(0);
 
     refund.assert_is_confirmed().await;
 }
