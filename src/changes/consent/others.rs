@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::prompt::ask_to_include;
 use crate::base::text::counted;
 use crate::changes::report::wording::ActionWording;
 use crate::domain::change::ChangeAction;
@@ -9,7 +10,6 @@ use crate::domain::objection::Objection;
 use crate::domain::postponement::INCLUDE_POSTPONED;
 use crate::error::Result;
 use crate::output::format::{Entry, Screen, Text};
-use crate::output::terminal::{self, ConsentForm, ConsentOption};
 use crate::session::context::Context;
 
 /// The items of a preview that are refused because of other people's stops.
@@ -46,25 +46,7 @@ impl StoppedItems {
 
         let those = if self.count == 1 { "that one" } else { "those" };
         let change = ActionWording::of(action).title(those);
-        let Some(host) = context.console.host() else {
-            return terminal::confirm(&format!("{change} anyway?"));
-        };
-
-        let leave = ConsentOption {
-            label: format!("leave {those} alone"),
-            takes_risk: false,
-            overrides: Vec::new(),
-        };
-        let include = ConsentOption {
-            label: format!("include {those}"),
-            takes_risk: true,
-            overrides: vec![INCLUDE_POSTPONED],
-        };
-        let answers = host.ask(ConsentForm {
-            is_preliminary: true,
-            options: vec![leave, include],
-            ..ConsentForm::default()
-        })?;
-        Ok(answers.option == Some(1))
+        let question = format!("{change} anyway?");
+        ask_to_include(context, &question, those, vec![INCLUDE_POSTPONED])
     }
 }

@@ -245,6 +245,35 @@ pub fn ask_to_continue(context: &Context<'_>, needs_reason: bool) -> Result<()> 
     confirm_at_prompt(context)
 }
 
+/// Asks whether a change should also take some risky items, before its preview. Enter leaves them out.
+pub fn ask_to_include(
+    context: &Context<'_>,
+    question: &str,
+    those: &str,
+    overrides: Vec<&'static str>,
+) -> Result<bool> {
+    let Some(host) = context.console.host() else {
+        return terminal::confirm(question);
+    };
+
+    let leave = ConsentOption {
+        label: format!("leave {those} alone"),
+        takes_risk: false,
+        overrides: Vec::new(),
+    };
+    let include = ConsentOption {
+        label: format!("include {those}"),
+        takes_risk: true,
+        overrides,
+    };
+    let answers = host.ask(ConsentForm {
+        is_preliminary: true,
+        options: vec![leave, include],
+        ..ConsentForm::default()
+    })?;
+    Ok(answers.option == Some(1))
+}
+
 fn consent_form(context: &Context<'_>, needs_reason: bool) -> ConsentForm {
     let settings = &context.settings;
     ConsentForm {

@@ -212,17 +212,7 @@ impl ReconcileArgs {
         report_news(context, &news::describe(&definition, &result));
         let status = outcome?;
         fail_if_stopped(context)?;
-        // A job that could repair nothing must not count as having worked.
-        if result.awaits_service && limits.max_repairs > 0 {
-            return Err(Error::conflict(
-                "no new repair was made, because no instance may claim work",
-            )
-            .hint(format!(
-                "start the service, or decide about one saga with {}",
-                command!("saga compensate ID")
-            )));
-        }
-        Ok(status)
+        require_service_was_up(&result, limits).map(|()| status)
     }
 
     async fn repair(
@@ -291,6 +281,18 @@ impl ReconcileArgs {
             max_cases: usize::try_from(self.limit).unwrap_or(usize::MAX),
         }
     }
+}
+
+/// A job that had to wait for the service must not count as having worked.
+fn require_service_was_up(result: &Reconciliation, limits: ReconcileLimits) -> Result<()> {
+    if !result.awaits_service || limits.max_repairs == 0 {
+        return Ok(());
+    }
+    let compensate = command!("saga compensate ID");
+    let error = Error::conflict("repairs were left for later, because no instance may claim work");
+    Err(error.hint(format!(
+        "start the service, or decide about one saga with {compensate}"
+    )))
 }
 
 /// An error speaks only of the repair that it has ended, and not of those before and after it.

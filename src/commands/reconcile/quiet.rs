@@ -4,12 +4,12 @@
 use super::cases::{Reconciliation, SagaCase};
 use crate::base::duration::format_coarse;
 use crate::base::text::counted;
+use crate::changes::consent::prompt::ask_to_include;
 use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::repair::RepairProposal;
 use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::error::Result;
 use crate::output::format::Screen;
-use crate::output::terminal::confirm;
 use crate::sagas::activity;
 use crate::sagas::findings::FindingScope;
 use crate::sagas::quiet::{self, QuietHistory, Sightings};
@@ -35,11 +35,7 @@ impl Reconciliation {
         let ids = cases.iter().map(|case| case.saga_id.clone()).collect();
         let history = QuietHistory::fetch(context, definition, ids).await?;
 
-        // A standby can't see all signs of life, and can't repair anything either.
-        let read = async |tx: &mut ReadTx<'_>| {
-            Ok(tx.capabilities().is_standby || may_any_instance_claim(tx).await?)
-        };
-        let is_working = context.store.read(read).await?;
+        let is_working = is_service_working(context).await?;
         let history = history.filter(|_| is_working);
 
         let mut sightings = Vec::new();
@@ -59,17 +55,9 @@ impl Reconciliation {
         quiet::record(context, definition, scope, Sightings::ServiceIsDown).await
     }
 
-    /// While the service is down, a saga that is under way looks like one that is stuck. An interrupted
-    /// repair has been decided, so it goes on.
     fn wait_for_service(&mut self) {
         for case in &mut self.cases {
-            if matches!(case.proposal, Some(RepairProposal::Make(_)))
-                && case.resumable_repair().is_none()
-            {
-                let why = "no instance may claim work, so it may only be waiting for the service";
-                case.proposal = Some(RepairProposal::Wait(why.to_owned()));
-                self.awaits_service = true;
-            }
+            self.awaits_service |= case.wait_for_service();
         }
     }
 
@@ -103,7 +91,12 @@ impl Reconciliation {
         context.console.prepare_prompt();
 
         let them = if early.len() == 1 { "it" } else { "them" };
-        if !confirm(&format!("Include {them} anyway?"))? {
+        if !ask_to_include(
+            context,
+            &format!("Include {them} anyway?"),
+            them,
+            Vec::new(),
+        )? {
             for case in early {
                 case.proposal = Some(RepairProposal::Wait(quiet::describe_period(period)));
             }
@@ -112,7 +105,27 @@ impl Reconciliation {
     }
 }
 
+/// Whether any instance may claim work. A standby can't tell, and can't repair anything either.
+pub(super) async fn is_service_working(context: &mut Context<'_>) -> Result<bool> {
+    let read = async |tx: &mut ReadTx<'_>| {
+        Ok(tx.capabilities().is_standby || may_any_instance_claim(tx).await?)
+    };
+    context.store.read(read).await
+}
+
 impl SagaCase {
+    /// Withdraws a new repair, and returns whether there was one. While the service is down, a saga that is
+    /// under way looks like one that is stuck. An interrupted repair has been decided, so it goes on.
+    pub(super) fn wait_for_service(&mut self) -> bool {
+        let is_new = matches!(self.proposal, Some(RepairProposal::Make(_)))
+            && self.resumable_repair().is_none();
+        if is_new {
+            let why = "no instance may claim work, so it may only be waiting for the service";
+            self.proposal = Some(RepairProposal::Wait(why.to_owned()));
+        }
+        is_new
+    }
+
     /// Returns what to record, unless this run has learned nothing about how quiet the saga is.
     fn check_quiet(
         &mut self,

@@ -3,6 +3,7 @@
 use super::ReconcileLimits;
 use super::cases::{Reconciliation, SagaCase};
 use super::preview::RepairPreview;
+use super::quiet::is_service_working;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::repair::RepairProposal;
 use crate::error::Result;
@@ -110,6 +111,10 @@ pub(super) async fn apply(
         }
 
         lock.ensure_held().await?;
+        if !is_service_working(context).await? && case.wait_for_service() {
+            reconciliation.awaits_service = true;
+            continue;
+        }
         let Some(task) = build_task(definition, case, limits) else {
             continue;
         };

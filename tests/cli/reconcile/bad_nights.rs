@@ -48,6 +48,22 @@ async fn no_saga_is_quiet_while_the_service_is_down(db: TestDatabase) {
 }
 
 #[suite::test(era(S))]
+async fn nothing_is_paid_if_the_service_stops_during_the_prompt(db: TestDatabase) {
+    insert_sagas::<1>(&db).await;
+    let program = Whizbang::new(&db).config(&prompt_config());
+    let mut terminal = program
+        .args("reconcile checkout --apply --reason r".split(' '))
+        .spawn_on_terminal();
+    terminal.expect("[y/N]");
+
+    db.execute("DELETE FROM wh_service_instances").await;
+    terminal.send_line("y");
+
+    terminal.finish().expect_status(6);
+    assert_eq!(count_refunds(&db).await, 0);
+}
+
+#[suite::test(era(S))]
 async fn nothing_is_paid_without_a_terminal_or_yes(db: TestDatabase) {
     insert_sagas::<1>(&db).await;
     let piped = Whizbang::new(&db).config(&prompt_config());
