@@ -7,6 +7,7 @@ use super::env::Env;
 use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
 use super::problems::ConfigProblems;
+use super::servers::Host;
 use super::target::{self, ConnectTarget};
 
 /// The variables that can name a database, in the order of their precedence.
@@ -44,7 +45,9 @@ pub(super) fn find(target: &ConnectTarget, env: &Env) -> Option<RivalVariable> {
     };
 
     let is_known_server = target.servers().any(|server| {
-        agrees(&named.server.host, &server.host) && agrees(&named.server.port, &server.port)
+        let (host, port) = (&named.server.host, &named.server.port);
+        (agrees(host, &server.host) || is_same_machine(&host.value, &server.host.value))
+            && agrees(port, &server.port)
     });
     let differing = if !is_known_server {
         &named.server.host.origin
@@ -73,7 +76,14 @@ fn resolve_without_profile(env: &Env) -> Option<ConnectTarget> {
 
 /// A value that the variables leave open says nothing.
 fn agrees<T: PartialEq>(named: &Sourced<T>, actual: &Sourced<T>) -> bool {
-    named.origin == Origin::Default || named.value == actual.value
+    matches!(named.origin, Origin::Default | Origin::Derived(_)) || named.value == actual.value
+}
+
+/// Two socket folders may belong to two servers, but a local port has only one.
+fn is_same_machine(one: &Host, other: &Host) -> bool {
+    let is_loopback = |host: &Host| matches!(host, Host::Tcp(name) if ["localhost", "127.0.0.1", "::1"].contains(&name.as_str()));
+    let is_local = |host: &Host| is_loopback(host) || matches!(host, Host::Socket(_));
+    is_loopback(one) && is_local(other) || is_local(one) && is_loopback(other)
 }
 
 #[cfg(test)]
@@ -82,9 +92,10 @@ mod tests {
 
     fn find_with(variables: &[(&str, &str)]) -> Option<String> {
         let base = Env::empty().with_os_user("ada");
-        let profile = base
-            .clone()
-            .with_var("DATABASE_URL", "postgresql://ops@db1:6432,db2:6432/orders");
+        let profile = base.clone().with_var(
+            "DATABASE_URL",
+            "postgresql://ops@db1:6432,db2:6432,localhost:6432/orders",
+        );
         let target = resolve_without_profile(&profile).unwrap();
         let env = variables
             .iter()
@@ -116,6 +127,8 @@ mod tests {
             )][..],
             &[("DATABASE_URL", "")],
             &[("PGHOST", "db2")],
+            &[("PGHOST", "127.0.0.1")],
+            &[("PGHOST", "/run/postgresql")],
             &[("PGHOST", "db1"), ("PGUSER", "postgres")],
             &[("PGDATABASE", "orders")],
             &[("PGUSER", "postgres")],
