@@ -105,6 +105,25 @@ impl TriageScreen {
         });
     }
 
+    /// Like [`confirm`](Self::confirm), but first includes the sagas that haven't been quiet for long
+    /// enough, if the repair has any.
+    #[track_caller]
+    pub fn confirm_repair(&mut self, reason: &str) {
+        let has_early_sagas = std::cell::Cell::new(false);
+        self.wait_for("a question", |screen| {
+            has_early_sagas.set(screen.contains("(•) leave "));
+            screen.contains("Enter confirm") || screen.contains("Enter read on")
+        });
+        if has_early_sagas.get() {
+            self.press("\u{1b}[C", "(•) include ");
+            self.send("\r");
+            self.wait_for("the next question", |screen| {
+                !screen.contains("(•) include ")
+            });
+        }
+        self.confirm(reason);
+    }
+
     /// Gives the reason in the dialog that is opening, and confirms the change.
     #[track_caller]
     pub fn confirm(&mut self, reason: &str) {

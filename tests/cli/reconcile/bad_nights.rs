@@ -51,9 +51,8 @@ async fn no_saga_is_quiet_while_the_service_is_down(db: TestDatabase) {
 async fn nothing_is_paid_if_the_service_stops_during_the_prompt(db: TestDatabase) {
     insert_sagas::<1>(&db).await;
     let program = Whizbang::new(&db).config(&prompt_config());
-    let mut terminal = program
-        .args("reconcile checkout --apply --reason r".split(' '))
-        .spawn_on_terminal();
+    let program = program.args("reconcile checkout --apply --reason r".split(' '));
+    let mut terminal = program.spawn_on_terminal();
     terminal.expect("[y/N]");
 
     db.execute("DELETE FROM wh_service_instances").await;

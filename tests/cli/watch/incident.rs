@@ -65,7 +65,7 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     screen.select_problem("Stuck sagas");
     screen.press("/nothing is queued\r", "c repair 5");
     screen.use_offer("c repair 5");
-    screen.confirm("they have no messages left");
+    screen.confirm_repair("they have no messages left");
     screen.press("/\r", "Invariants");
 
     // The others wait for messages on hold, so they are postponed.
@@ -83,7 +83,7 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
         screen.press("l", "││>");
         screen.press("G", last);
         screen.use_offer("c repair");
-        screen.confirm(&format!("{left:?} left"));
+        screen.confirm_repair(&format!("{left:?} left"));
         screen.expect_number("Findings", left);
     }
 
