@@ -75,7 +75,8 @@ pub async fn record(
         return Ok(());
     }
 
-    let (store, saga) = (&mut context.store, &definition.name);
+    let store = &mut context.store;
+    let saga = &definition.name;
     let recorded = match sightings {
         Sightings::Of(sagas) if sagas.is_empty() => Ok(()),
         Sightings::Of(sagas) => store.record_sightings(scope.service, saga, &sagas).await,

@@ -45,9 +45,9 @@ pub(super) fn find(target: &ConnectTarget, env: &Env) -> Option<RivalVariable> {
     };
 
     let is_known_server = target.servers().any(|server| {
-        let (host, port) = (&named.server.host, &named.server.port);
+        let host = &named.server.host;
         (agrees(host, &server.host) || is_same_machine(&host.value, &server.host.value))
-            && agrees(port, &server.port)
+            && agrees(&named.server.port, &server.port)
     });
     let differing = if !is_known_server {
         &named.server.host.origin

@@ -36,7 +36,8 @@ impl Reconciliation {
         let history = QuietHistory::fetch(context, definition, ids).await?;
 
         let is_working = is_service_working(context).await?;
-        let history = history.filter(|_| is_working);
+        // During an outage, the reason to wait is the service and not the quiet period.
+        let history = if is_working { history } else { None };
 
         let mut sightings = Vec::new();
         for (case, activity) in cases.iter_mut().zip(activities) {
@@ -72,9 +73,12 @@ impl Reconciliation {
                 .iter_mut()
                 .filter(|case| case.is_early && case.has_proposed_repair()),
         );
-        let Some(period) = definition.quiet_period.filter(|_| !early.is_empty()) else {
+        let Some(period) = definition.quiet_period else {
             return Ok(());
         };
+        if early.is_empty() {
+            return Ok(());
+        }
 
         let mut screen = Screen::with_headline(format!(
             "{} may still be in progress, because a published message leaves no trace.",

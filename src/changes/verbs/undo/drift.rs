@@ -201,7 +201,10 @@ fn object_if_changed_since(
         "the service has picked it up since then".to_owned()
     } else {
         // A note or a deployment's sweep changes the dead letter, but the message must still return.
-        let letter = letter.filter(|_| settings.purpose != UndoPurpose::EndOfWaves);
+        let letter = match settings.purpose {
+            UndoPurpose::EndOfWaves => None,
+            UndoPurpose::Requested | UndoPurpose::ReleaseOfRepair => letter,
+        };
         row.and_then(|row| describe_row_change(row, table, settings.method))
             .or_else(|| describe_dead_letter_change(letter?, settings.method))?
     };
