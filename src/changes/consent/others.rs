@@ -35,18 +35,28 @@ impl StoppedItems {
 
     /// Shows who has stopped them and why, and asks whether to include them.
     pub fn ask(&self, context: &mut Context<'_>, action: ChangeAction) -> Result<bool> {
-        let messages = counted(self.count, "message", "messages");
-        let mut screen = Screen::with_headline(format!("Someone else has stopped {messages}."));
-        screen.indented(|list| {
-            let decisions = self.by_decision.iter();
-            list.entries(decisions.map(|(how, count)| Entry::counted(*count, Text::data(how))));
-        });
-        context.console.show_before_prompt(&screen);
+        context.console.show_before_prompt(&self.draw());
         context.console.prepare_prompt();
 
         let those = if self.count == 1 { "that one" } else { "those" };
         let change = ActionWording::of(action).title(those);
         let question = format!("{change} anyway?");
         ask_to_include(context, &question, those, vec![INCLUDE_POSTPONED])
+    }
+
+    fn draw(&self) -> Screen {
+        let mut decisions = self.by_decision.keys();
+        if let (Some(how), None) = (decisions.next(), decisions.next()) {
+            let messages = counted(self.count, "message was", "messages were");
+            return Screen::with_headline(format!("{messages} {how}."));
+        }
+
+        let messages = counted(self.count, "message", "messages");
+        let mut screen = Screen::with_headline(format!("Others have stopped {messages}."));
+        screen.indented(|list| {
+            let decisions = self.by_decision.iter();
+            list.entries(decisions.map(|(how, count)| Entry::counted(*count, Text::data(how))));
+        });
+        screen
     }
 }

@@ -149,6 +149,7 @@ fn ask_which_items(
             format!("{verb} [a]ll {all}, [o]nly {safe_items}, or [n]one?"),
             "n, ? explains",
         ),
+        None if all == "1" => (format!("{verb} that one?"), "y/N, ? explains"),
         None => (format!("{verb} all {all}?"), "y/N, ? explains"),
     };
 

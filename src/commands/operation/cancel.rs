@@ -50,10 +50,10 @@ impl OperationCancelArgs {
         let ends_waves = !context.store.is_requester().await?;
         let has_only_waves = waves::are_left(context, self.id, &operation).await?;
         if has_only_waves && !ends_waves {
-            let message = "all messages have been requeued, and a requester can't end their waves";
+            let message = "only waves are left of this replay, and a requester can't cancel those";
             let undo = command!("undo {}", self.id);
             return Err(Error::conflict(message)
-                .hint(format!("request {undo} to take the unsent ones back")));
+                .hint(format!("request {undo} to return the unsent messages")));
         }
         if !operation.is_stopped_runbook() && !has_only_waves {
             operation = require_open(self.id, operation)?;

@@ -50,7 +50,7 @@ pub(super) async fn warn_about_unsent(
     if !returned.is_empty() {
         let messages = counted(returned.values().sum::<i64>(), "message", "messages");
         context.console.warn(&format!(
-            "the waves of this replay have ended early, and returned {messages} to the dead letters unsent"
+            "the waves ended early, so {messages} returned to the dead letters without being sent"
         ));
     }
     if are_left(context, id, operation).await.unwrap_or_default() {
@@ -74,7 +74,7 @@ pub async fn note_all_left(context: &mut Context<'_>) {
 pub fn resume_step(replay: Uuid) -> NextStep {
     NextStep::new(
         &command!("operation resume {replay}"),
-        "if the replay no longer runs, send its waves before they all go at once",
+        "if the replay has stopped, send its remaining waves in order",
     )
 }
 

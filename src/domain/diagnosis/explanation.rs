@@ -31,7 +31,7 @@ pub(super) fn explain_cause(
         })],
         WaitCause::InWave(_) => vec![
             "a replay sends its stream in waves, and hasn't released it yet".to_owned(),
-            "if that replay no longer runs, the rest go at once within two minutes".to_owned(),
+            "if that replay has stopped, the rest are sent together within two minutes".to_owned(),
         ],
         WaitCause::SetAside(_) => vec![
             "whizbang set it aside to wait for an earlier message".to_owned(),

@@ -113,7 +113,9 @@ pub enum ObjectionCode {
     Moved,
     #[strum(message = "They have run or changed since the operation.")]
     MovedOn,
-    #[strum(message = "Their streams need waves to stay in order, but no instance may claim work.")]
+    #[strum(
+        message = "Their streams need waves to stay in order, so wait until an instance claims work."
+    )]
     NeedsWaves,
     #[strum(message = "The service never retries messages with their failure reason.")]
     NeverRecovered,

@@ -99,8 +99,8 @@ impl WaveEnd {
 
     pub fn advice(self) -> &'static str {
         match self {
-            Self::FailedAgain | Self::Blocked => "Repeat the replay once that one has left.",
-            _ => "Repeat the replay.",
+            Self::FailedAgain | Self::Blocked => "Replay them once that one has left.",
+            _ => "Repeat the replay to send them.",
         }
     }
 }

@@ -100,7 +100,7 @@ fn add_state_hints(error: Error, progress: &ConnectionProgress, operation: Optio
     match (progress.unfinished(), operation) {
         (Some(UnfinishedWork::Items(operation)), _) => add_resume_hints(error, operation),
         (Some(UnfinishedWork::Waves(operation)), _) => error.hint(format!(
-            "the later waves go at once in two minutes, unless you run {} or {}",
+            "the remaining waves are all sent together in two minutes, unless you run {} or {}",
             command!("operation resume {operation}"),
             command!("operation cancel {operation}")
         )),

@@ -252,13 +252,13 @@ impl Waves {
         let operation = self.replay.operation_id;
         let error = match error.status() {
             ExitStatus::Declined => error.hint(format!(
-                "after {}, taking back unsent waves needs no approval",
+                "after {}, unsent messages can return without approval",
                 command!("migrate run")
             )),
             _ => error,
         };
         error.hint(format!(
-            "the messages were requeued, and their later waves go at once in two minutes, unless you run {} or {}",
+            "the remaining waves are all sent together in two minutes, unless you run {} or {}",
             command!("operation resume {operation}"),
             command!("operation cancel {operation}")
         ))

@@ -22,8 +22,8 @@ pub struct WavesResult {
     returned: BTreeMap<Uuid, WaveEnd>,
     /// How many of them this process had requeued.
     pub own_count: u64,
-    overtaking_count: usize,
-    unordered_count: usize,
+    overtaking_count: u64,
+    unordered_count: u64,
 }
 
 impl Waves {
@@ -52,8 +52,8 @@ impl Waves {
                 .filter(|id| !self.inherited.contains(id))
                 .count() as u64,
             returned,
-            overtaking_count: self.overtaking.len(),
-            unordered_count: self.unordered.len(),
+            overtaking_count: self.overtaking.len() as u64,
+            unordered_count: self.unordered.len() as u64,
         })
     }
 }
@@ -96,40 +96,8 @@ impl WavesResult {
 
     /// Says what the end of the waves means, and sets the exit code.
     pub fn conclude(&self, context: &mut Context<'_>, conclusion: Conclusion) -> Conclusion {
-        let mut by_reason: BTreeMap<&str, u64> = BTreeMap::new();
-        for end in self.returned.values() {
-            *by_reason.entry(end.reason()).or_default() += 1;
-        }
-        for (reason, count) in by_reason {
-            let messages = counted(
-                count,
-                "message is a dead letter",
-                "messages are dead letters",
-            );
-            context
-                .console
-                .warn(&format!("{messages} again, because {reason}"));
-        }
-        if self.overtaking_count > 0 {
-            let messages = counted(
-                self.overtaking_count as u64,
-                "newer message",
-                "newer messages",
-            );
-            context
-                .console
-                .warn(&format!("{messages} can now overtake what has returned"));
-        }
-
-        if self.unordered_count > 0 {
-            let messages = counted(
-                self.unordered_count as u64,
-                "newer message was",
-                "newer messages were",
-            );
-            context.console.warn(&format!(
-                "{messages} released without waves, so the service may reorder what is left of those streams"
-            ));
+        for warning in self.list_warnings() {
+            context.console.warn(&warning);
         }
 
         match context.store.progress().postponed_stop() {
@@ -138,11 +106,40 @@ impl WavesResult {
             None => conclusion.with_status(ExitStatus::Partial),
         }
     }
+
+    fn list_warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+
+        let mut by_reason: BTreeMap<&str, u64> = BTreeMap::new();
+        for end in self.returned.values() {
+            *by_reason.entry(end.reason()).or_default() += 1;
+        }
+        // A result in groups has room for only one reason.
+        if by_reason.len() > 1 {
+            for (reason, count) in by_reason {
+                let messages = counted(count, "message was", "messages were");
+                warnings.push(format!("{messages} not sent, because {reason}"));
+            }
+        }
+
+        if self.overtaking_count > 0 {
+            let messages = counted(self.overtaking_count, "newer message", "newer messages");
+            warnings.push(format!("{messages} can now overtake the unsent ones"));
+        }
+        if self.unordered_count > 0 {
+            let messages = counted(self.unordered_count, "newer message", "newer messages");
+            warnings.push(format!(
+                "the service may send {messages} out of order, because there was no time for \
+                 more waves"
+            ));
+        }
+        warnings
+    }
 }
 
 fn explain(end: WaveEnd) -> String {
     format!(
-        "The waves have ended early, because {}. {}",
+        "The waves ended early, because {}. The unsent messages are dead letters again. {}",
         end.reason(),
         end.advice()
     )

@@ -63,15 +63,14 @@ impl WaveRules<'_> {
     async fn object(&self, tx: &mut ReadTx<'_>) -> Result<Option<Objection>> {
         let (one, many) = if self.is_disabled {
             (
-                "Without waves, the service may send its stream out of order.".to_owned(),
+                "Without waves, the service may send its stream out of order.",
                 "Without waves, the service may send their streams out of order.",
             )
         } else if may_any_instance_claim(tx).await? {
             return Ok(None);
         } else {
             (
-                "Its stream needs waves to stay in order, but no instance may claim work."
-                    .to_owned(),
+                "Its stream needs waves to stay in order, so wait until an instance claims work.",
                 ObjectionCode::NeedsWaves.about_many(),
             )
         };

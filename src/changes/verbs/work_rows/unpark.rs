@@ -287,13 +287,15 @@ impl WorkRowRule for UnparkRule {
 fn describe_trial(is_alone: bool) -> Effect {
     if is_alone {
         Effect::risk(
-            "As a trial, it keeps a closed dead letter. Nothing is left to park in its stream, so new messages won't wait for the result.",
-            "As a trial, they keep closed dead letters. Nothing is left to park in their streams, so new messages won't wait for the result.",
+            "A copy is kept as a closed dead letter. Its stream has no other message to park, so \
+             new ones won't wait for the trial.",
+            "Copies are kept as closed dead letters. Their streams have no other messages to \
+             park, so new ones won't wait for the trial.",
         )
     } else {
         Effect::new(
-            "As a trial, it keeps a closed dead letter, and the rest of its stream stays parked.",
-            "As a trial, they keep closed dead letters, and the rest of their streams stay parked.",
+            "A copy is kept as a closed dead letter, and the rest of its stream stays parked.",
+            "Copies are kept as closed dead letters, and the rest of their streams stay parked.",
         )
     }
 }

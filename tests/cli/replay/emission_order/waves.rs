@@ -254,7 +254,7 @@ async fn nothing_of_a_replay_overtakes_or_hides_what_has_returned(db: TestDataba
 
     let watch = Whizbang::new(&db).args(["operation", "watch", &operation.to_string()]);
     let watched = watch.run().expect_status(3);
-    watched.assert_stderr_contains("to the dead letters unsent");
+    watched.assert_stderr_contains("without being sent");
     service
         .work_beside(command(&db, REPLAY).spawn())
         .await
@@ -331,7 +331,7 @@ async fn a_stream_that_keeps_growing_is_soon_released(db: TestDatabase) {
 
     assert!(!replay.is_running());
     let output = service.work_beside(replay).await.expect_status(0);
-    output.assert_stderr_contains("released without waves");
+    output.assert_stderr_contains("no time for more waves");
 }
 
 #[suite::test(era(S))]
@@ -434,7 +434,7 @@ async fn waves_end_if_nothing_leaves_and_that_needs_no_approval(db: TestDatabase
 
     let output = command(&db, REPLAY).run().expect_status(3);
 
-    output.assert_stderr_contains("for 30 seconds");
+    output.assert_stdout_contains("for 30 seconds");
     assert_eq!(count_undecided(&db), 2);
     // The same policy still applies to a person's undo.
     let undo = command(&db, &format!("undo {}", last_replay(&db).await));
