@@ -262,3 +262,40 @@ async fn the_rows_of_a_parked_stream_are_chosen_without_statistics(db: TestDatab
     let values = values!["service" => SCHEMA, "stream" => HOT_STREAM];
     assert_reads_at_most(&db, ROWS, "selection::SELECT_QUARANTINED", values).await;
 }
+
+#[suite::test(quick, era(S))]
+async fn a_step_of_the_waves_reads_its_streams_once(db: TestDatabase) {
+    outage::fill(&db, "hot");
+    record(&db, "replay", "message_id, stream_id FROM wh_outbox").await;
+    let streams = select(&db, "DISTINCT stream_id FROM wh_outbox").await;
+    let times = select(&db, "now() FROM wh_outbox GROUP BY stream_id").await;
+    let ids = select(&db, &format!("message_id {}", in_hot_stream())).await;
+
+    assert_reads_at_most(&db, ROWS, "waves::HOLD", values!["ids" => ids]).await;
+    assert_reads_at_most(&db, LINEAR, "waves::WITH_WAVES_LEFT", values![]).await;
+    let values = values!["streams" => streams, "times" => times];
+    assert_reads_at_most(&db, LINEAR, "waves::DEAD_LETTERED", values).await;
+    avoid_sorting(&db).await;
+    assert_reads_at_most(&db, LINEAR, "waves::LINES", values!["streams" => streams]).await;
+}
+
+#[suite::test(quick, era(S))]
+async fn the_parks_of_many_streams_are_looked_up_by_their_rows(db: TestDatabase) {
+    outage::fill(&db, "drained");
+    db.execute(
+        "UPDATE wh_outbox SET scheduled_for = 'infinity',
+             error = 'code=404, text=''NOT_FOUND'', classId=60, methodId=40'
+         WHERE attempts > 0",
+    )
+    .await;
+    let heads = "FROM wh_outbox WHERE attempts > 0";
+    record(&db, "park", &format!("message_id, stream_id {heads}")).await;
+
+    let streams = select(&db, &format!("stream_id {heads}")).await;
+    let values = values!["service" => SCHEMA, "streams" => streams];
+    assert_reads_at_most(&db, LINEAR, "parks::IN_STREAMS", values).await;
+    let values = values!["service" => SCHEMA];
+    assert_reads_at_most(&db, LINEAR, "rejections::PARKED", values).await;
+    let values = values!["ids" => select(&db, &format!("message_id {heads}")).await];
+    assert_reads_at_most(&db, LINEAR, "rejections::NEXT_TO_PARK", values).await;
+}
