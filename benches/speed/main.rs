@@ -14,6 +14,7 @@
 //! `watch` only the triage screen. `year` simulates a year of jobs (see [`year`]). `baseline`
 //! compares two builds (see [`baseline`]). `outage` measures how commands scale on the data of an
 //! outage (see [`outage`]). `waves` times a replay in waves beside a worker (see [`waves`]).
+//! `sagas` measures repairs among very many overdue sagas (see [`sagas`]).
 //!
 //! `WHIZBANG_BENCH_ROWS` (1,000,000) sets the number of outbox rows. There are a tenth as many dead
 //! letters and streams.
@@ -29,6 +30,7 @@ mod large;
 mod many;
 mod measure;
 mod outage;
+mod sagas;
 mod tables;
 mod terminal;
 mod tls;
@@ -69,6 +71,9 @@ fn main() {
     }
     if words.iter().any(|word| word == "watch") {
         return watch::run();
+    }
+    if words.iter().any(|word| word == "sagas") {
+        return sagas::run();
     }
     if words.iter().any(|word| word == "waves") {
         return waves::run();

@@ -8,7 +8,7 @@ use crate::cli::args::{Cli, TopLevelCommand};
 use crate::cli::{help, missing_flags};
 use crate::commands::overview::OverviewArgs;
 use crate::domain::conclusion::Conclusion;
-use crate::error::Result;
+use crate::error::{ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
 use crate::invocation::{CommandId, Flag, Invocation};
 use crate::reporting::partial_reads;
@@ -65,7 +65,15 @@ impl ParsedCommand {
             ticket: self.invocation.value(Flag::Ticket).map(str::to_owned),
         };
         let payload_columns = PayloadColumns::begin(context, &view_reason)?;
+        // The command itself reports other errors, after any mistakes in its flags.
+        if (self.invocation.is_change() || self.invocation.has(Flag::DryRun))
+            && let Err(error) = context.load_session_facts().await
+            && error.status() == ExitStatus::Unavailable
+        {
+            return Err(error);
+        }
         let result = Box::pin(self.args.run(context)).await;
+        context.announce_production_mark().await;
         let report = context.console.take_withheld_report();
 
         match result {

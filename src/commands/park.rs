@@ -83,10 +83,10 @@ impl ParkArgs {
 /// Finds how many messages can be parked without an approver. A circuit breaker that waited for one
 /// would pause nothing, so it leaves the rest of a larger backlog to its next runs.
 async fn find_approval_limit(context: &mut Context<'_>) -> Result<Option<u32>> {
-    let environment = context.settings.environment_name();
+    let environments = context.settings.environment_names();
 
     let find = async |tx: &mut ReadTx<'_>| {
-        approvals::find_limit(tx, ChangeAction::Park, environment.as_deref()).await
+        approvals::find_limit(tx, ChangeAction::Park, &environments).await
     };
     let limit = context.store.read(find).await?;
     Ok(limit.and_then(|limit| limit.try_into().ok()))

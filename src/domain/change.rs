@@ -555,6 +555,22 @@ pub struct Actor {
     pub host: String,
     /// The runbook's operation, if this is one of its steps.
     pub parent_operation: Option<Uuid>,
-    /// The profile's environment. Abbreviations of `production` are spelled out.
-    pub environment: Option<String>,
+    /// The environments whose approval rules apply: `production`, the profile's own, or both.
+    pub environments: Vec<String>,
+}
+
+impl Actor {
+    /// The environment for the audit log's column.
+    pub fn environment(&self) -> Option<String> {
+        self.environments.first().cloned()
+    }
+
+    /// Adds the other environment to an operation's selection, where the policy looks for it.
+    pub fn add_second_environment(&self, selection: &Value) -> Value {
+        let mut selection = selection.clone();
+        if let (Some(name), Some(fields)) = (self.environments.get(1), selection.as_object_mut()) {
+            fields.insert("environment".to_owned(), name.as_str().into());
+        }
+        selection
+    }
 }

@@ -345,34 +345,29 @@ pub fn violations_from_rows(
             details: json!(row),
         });
     }
-    merge_by_key(unmerged)
+    check_keys(&unmerged)?;
+    Ok(merge_by_key(unmerged))
 }
 
-/// Merges violations with the same key. The error is a sentence fragment about an invalid key.
-pub fn merge_by_key(violations: Vec<Violation>) -> Result<Vec<Violation>, String> {
-    let mut by_key: BTreeMap<String, Vec<Violation>> = BTreeMap::new();
-    for violation in violations {
-        if violation.key.len() > MAX_KEY_BYTES {
-            return Err(format!(
-                "its query returned a key longer than {MAX_KEY_BYTES} bytes"
-            ));
-        }
-        by_key
-            .entry(violation.key.clone())
-            .or_default()
-            .push(violation);
+/// Checks that the keys can be stored. The error is a sentence fragment.
+pub fn check_keys(violations: &[Violation]) -> Result<(), String> {
+    if violations.iter().any(|it| it.key.len() > MAX_KEY_BYTES) {
+        return Err(format!(
+            "its query returned a key longer than {MAX_KEY_BYTES} bytes"
+        ));
     }
-
-    Ok(by_key
-        .into_iter()
-        .map(|(key, parts)| merge(key, parts))
-        .collect())
+    Ok(())
 }
 
-fn merge(key: String, parts: Vec<Violation>) -> Violation {
-    let saga_id = parts.iter().find_map(|part| part.saga_id.clone());
+/// Merges violations with the same key, and sorts them by it.
+pub fn merge_by_key(mut violations: Vec<Violation>) -> Vec<Violation> {
+    violations.sort_by(|a, b| a.key.cmp(&b.key));
+    let groups = violations.chunk_by_mut(|a, b| a.key == b.key);
+    groups.map(merge).collect()
+}
 
-    let mut details: Vec<Value> = parts.into_iter().map(|part| part.details).collect();
+fn merge(parts: &mut [Violation]) -> Violation {
+    let mut details = Vec::from_iter(parts.iter_mut().map(|part| part.details.take()));
     // A query may return its rows in any order, which must not change the digest.
     details.sort_by_cached_key(Value::to_string);
     let details = if details.len() == 1 {
@@ -382,8 +377,8 @@ fn merge(key: String, parts: Vec<Violation>) -> Violation {
     };
 
     Violation {
-        key,
-        saga_id,
+        key: parts[0].key.clone(),
+        saga_id: parts.iter().find_map(|part| part.saga_id.clone()),
         details,
     }
 }

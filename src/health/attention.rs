@@ -198,7 +198,7 @@ pub fn describe_holds_until_deploy(vitals: &ServiceVitals) -> Option<(String, Op
 }
 
 pub fn describe_postponed_sagas(vitals: &ServiceVitals) -> Option<String> {
-    let count = vitals.postponed_saga_count;
+    let count = vitals.postponed_sagas.len();
     (count > 0).then(|| {
         counted(
             count,
@@ -206,6 +206,50 @@ pub fn describe_postponed_sagas(vitals: &ServiceVitals) -> Option<String> {
             "stuck sagas wait for messages on hold",
         )
     })
+}
+
+pub fn has_postponed_work(vitals: &ServiceVitals) -> bool {
+    !list_postponed(vitals).is_empty() || describe_holds_until_deploy(vitals).is_some()
+}
+
+/// The state of a service that has no problem to list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CalmVerdict {
+    /// A check is critical, but its cause has been postponed.
+    StillCritical,
+    NotAllChecked,
+    OnlyPostponed,
+    AllClear,
+}
+
+impl CalmVerdict {
+    pub fn of(vitals: &ServiceVitals) -> Self {
+        let (gaps, _never_checked) = find_invariant_gaps(vitals).split_off_never_checked();
+        let is_all_known = unexplained_results(vitals).is_empty() && gaps.describe().is_empty();
+        if find_critical(vitals).is_some() {
+            Self::StillCritical
+        } else if !is_all_known || !vitals.is_loaded() {
+            Self::NotAllChecked
+        } else if has_postponed_work(vitals) {
+            Self::OnlyPostponed
+        } else {
+            Self::AllClear
+        }
+    }
+
+    pub const fn sentence(self) -> &'static str {
+        match self {
+            Self::StillCritical => "No problem is left undecided, but a check is still critical.",
+            Self::NotAllChecked => "No problems were found, but not everything was checked.",
+            Self::OnlyPostponed => "Nothing is urgent, but some work has only been postponed.",
+            Self::AllClear => "Nothing needs attention.",
+        }
+    }
+}
+
+pub fn find_critical(vitals: &ServiceVitals) -> Option<&CheckResult> {
+    let mut results = vitals.check_results.iter();
+    results.find(|result| result.effective_state() == CheckState::Critical)
 }
 
 /// Whether retries can lose messages, so that no screen may present them as harmless.
@@ -304,6 +348,16 @@ pub fn unknown_results(results: &[CheckResult]) -> impl Iterator<Item = &CheckRe
     results
         .iter()
         .filter(|result| result.effective_state() == CheckState::Unknown && !lacks_schema(result))
+}
+
+/// Returns those of the [`unknown_results`] that the gaps in the invariants don't explain.
+pub fn unexplained_results(vitals: &ServiceVitals) -> Vec<&CheckResult> {
+    let has_gaps = !find_invariant_gaps(vitals).describe().is_empty();
+    let is_explained = |result: &CheckResult| {
+        result.name == CheckName::Invariants && result.error_status.is_none() && has_gaps
+    };
+    let results = unknown_results(&vitals.check_results);
+    results.filter(|result| !is_explained(result)).collect()
 }
 
 /// Returns the results of the checks that do not apply because this database lacks their schema.

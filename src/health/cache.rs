@@ -13,6 +13,7 @@ use crate::domain::postponement::Operator;
 use crate::domain::redact::Redactor;
 use crate::domain::row_wait::is_late;
 use crate::domain::saga::SagaDefinition;
+use crate::domain::saga::SagaKey;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::session::context::Context;
@@ -143,9 +144,13 @@ impl ServiceCache {
         self.sagas.get()
     }
 
-    /// Counts the sagas that wait for a message on hold, if a check has looked for them.
-    pub fn postponed_saga_count(&self) -> usize {
-        self.sagas.get().map_or(0, SagaCounts::postponed_count)
+    /// Lists the sagas that wait for a message on hold, if a check has looked for them.
+    pub fn postponed_sagas(&self) -> Vec<SagaKey> {
+        let sagas = self.sagas.get().into_iter();
+        sagas
+            .flat_map(SagaCounts::only_postponed)
+            .cloned()
+            .collect()
     }
 
     pub fn invariants(&self) -> Result<&[Invariant]> {

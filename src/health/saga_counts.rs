@@ -75,15 +75,13 @@ impl SagaCounts {
 
     /// How many stuck sagas are neither postponed nor among the failed compensations.
     pub fn other_stuck_count(&self) -> i64 {
-        self.stuck_count - self.stuck_and_failed_count - self.postponed_count() as i64
+        self.stuck_count - self.stuck_and_failed_count - self.only_postponed().count() as i64
     }
 
-    /// How many stuck sagas are only postponed. A failed compensation stays a problem.
-    pub fn postponed_count(&self) -> usize {
+    /// The stuck sagas that are only postponed. A failed compensation stays a problem.
+    pub fn only_postponed(&self) -> impl Iterator<Item = &SagaKey> {
         let postponed = self.postponed.iter();
-        postponed
-            .filter(|key| !self.failed_compensations.contains_key(key))
-            .count()
+        postponed.filter(|key| !self.failed_compensations.contains_key(key))
     }
 
     fn add_endless(&mut self, kind: &str, saga: &Saga) {

@@ -13,6 +13,7 @@ use crate::domain::diagnosis::{
     ClaimObstacle, LaneSurvey, ServiceCircumstances, WaitCause, diagnose_row,
 };
 use crate::domain::row_wait::is_late;
+use crate::domain::saga::SagaKey;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::{Error, ExitStatus, Result};
@@ -43,8 +44,8 @@ pub struct ServiceVitals {
     pub busy_cause: Option<BusyCause>,
     /// The topics for which only some rows were searched, without a result.
     pub partly_checked: Vec<HealthTopic>,
-    /// How many stuck sagas wait for a message on hold.
-    pub postponed_saga_count: usize,
+    /// The stuck sagas that wait for a message on hold.
+    pub postponed_sagas: Vec<SagaKey>,
     /// The tables that other sessions have locked. They are looked up only after a lock timeout.
     pub table_locks: Vec<TableLock>,
     /// The errors for the data that could not be read, including those of [`Self::try_read`].
@@ -134,7 +135,7 @@ impl ServiceVitals {
             shares_dead_letters_with: round.shares_dead_letters_with,
             now: round.now,
             check_results: round.results,
-            postponed_saga_count: round.cache.postponed_saga_count(),
+            postponed_sagas: round.cache.postponed_sagas(),
             table_locks,
             invariant_gaps: round.cache.invariant_gaps,
             busy_cause: round.cache.busy_cause,

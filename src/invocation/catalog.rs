@@ -324,6 +324,7 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
             reads(CommandId::Report),
             reads(CommandId::PolicyShow),
             changes(CommandId::PolicySet),
+            changes(CommandId::PolicyResetProduction),
         ],
     ),
     (

@@ -157,6 +157,8 @@ pub enum CommandId {
     PolicyShow,
     #[strum(serialize = "policy set")]
     PolicySet,
+    #[strum(serialize = "policy reset-production")]
+    PolicyResetProduction,
     #[strum(serialize = "check")]
     Check,
     #[strum(serialize = "metrics")]

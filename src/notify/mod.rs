@@ -28,6 +28,9 @@ use crate::settings::{Webhook, load_fleet_profiles, load_redactor};
 /// The timeout for each connection to the database.
 const DATABASE_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// Every key of a problem begins with this.
+pub const EVERY_KEY: &str = "";
+
 /// Where to post a command's result, and how to avoid posting it twice.
 pub struct NotifyOptions {
     /// The name of the configured webhook.
@@ -100,11 +103,17 @@ fn failure_alert(options: &NotifyOptions, error: &Error, launch: &Launch) -> Ale
     };
     let subject = flags.fleet.as_deref().or(profile);
 
+    let alert = Alert::new(options.source, subject.unwrap_or("the database").to_owned());
+    with_failure(alert, error, profile)
+}
+
+/// Adds the error that has ended the alert's command.
+pub fn with_failure(mut alert: Alert, error: &Error, profile: Option<&str>) -> Alert {
     let command = command!("doctor").in_profile(profile).line();
     let problem = AlertProblem {
         key: Some(COMMAND_FAILED.to_owned()),
         patience: match error.status() {
-            ExitStatus::Timeout if options.source == "check" => Patience::SecondRun,
+            ExitStatus::Timeout if alert.source == "check" => Patience::SecondRun,
             _ => Patience::None,
         },
         ..AlertProblem::new(
@@ -114,12 +123,9 @@ fn failure_alert(options: &NotifyOptions, error: &Error, launch: &Launch) -> Ale
         )
     };
 
-    Alert {
-        problems: vec![problem],
-        // Every key begins with this.
-        unchecked: vec![String::new()],
-        ..Alert::new(options.source, subject.unwrap_or("the database").to_owned())
-    }
+    alert.problems.push(problem);
+    alert.unchecked = vec![EVERY_KEY.to_owned()];
+    alert
 }
 
 struct Notifier<'n> {

@@ -111,6 +111,10 @@ pub async fn record(
     message_count: Option<u64>,
 ) {
     selection["messages"] = json!(message_count);
+    if context.settings.is_production() {
+        // This view may mark the service. Recording it reports any error.
+        let _ = context.load_session_facts().await;
+    }
     let result = match build_spec(context, reason, selection) {
         Ok(spec) => {
             context
@@ -120,6 +124,7 @@ pub async fn record(
         }
         Err(error) => Err(error),
     };
+    context.announce_production_mark().await;
     let Err(error) = result else { return };
 
     // Without the `whizbang_operator` schema the default policy applies, which records views only

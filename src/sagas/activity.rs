@@ -10,7 +10,7 @@ use crate::base::message_type::MessageType;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::error_text::error_label;
-use crate::domain::judgement::{Judge, Judgement};
+use crate::domain::judgement::{Judge, Judgement, RuleBasis};
 use crate::domain::postponement::{Postponement, PostponementKind};
 use crate::domain::saga::activity::{SagaActivity, SagaMessage, SagaMessageState};
 use crate::domain::saga::library::TICK_TYPE_SUFFIX;
@@ -178,8 +178,14 @@ impl MessageDetails {
                 .is_some_and(|id| saga.own_streams.contains(&id))
                 || messages.any(|message| Some(message.message_id) == release.message_id)
         };
-        let releases = self.releases.iter().filter(is_own);
-        activity.release_times = releases.map(|release| release.at).collect();
+        let releases = Vec::from_iter(self.releases.iter().filter(is_own));
+        let is_as_before = |release: &MessageRelease| {
+            let mut unfinished = activity.unfinished();
+            release.is_by_repair && unfinished.any(|it| Some(it.message_id) == release.message_id)
+        };
+        let consequential = releases.iter().filter(|release| !is_as_before(release));
+        activity.last_release = consequential.map(|release| release.at).max();
+        activity.release_times = releases.iter().map(|release| release.at).collect();
 
         let streams = saga.own_streams.iter();
         activity.event_count = streams.filter_map(|id| self.event_counts.get(id)).sum();
@@ -212,7 +218,7 @@ impl MessageDetails {
                     },
                     postponed_by: facts.parked_by.as_ref().map(|park| park.actor.clone()),
                     cause: judgement.map(|it| it.cause),
-                    is_cause_confirmed: judgement.is_some_and(|it| it.is_configured),
+                    cause_basis: judgement.map_or(RuleBasis::BuiltIn, |it| it.basis),
                     error: row.error.as_deref().and_then(error_label),
                     recovery_attempts: 0,
                     recovered_at: None,
@@ -235,7 +241,7 @@ impl MessageDetails {
                     },
                     postponed_by: postponement.and_then(|postponement| postponement.actor.clone()),
                     cause: judgement.map(|it| it.cause),
-                    is_cause_confirmed: judgement.is_some_and(|it| it.is_configured),
+                    cause_basis: judgement.map_or(RuleBasis::BuiltIn, |it| it.basis),
                     error: letter.error_text.as_deref().and_then(error_label),
                     recovery_attempts: letter.recovery_attempts,
                     recovered_at: letter.recovered_at,

@@ -10,6 +10,7 @@ use crate::domain::sort_order::TimeOrder;
 use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::ReadTx;
+use crate::store::operator::findings::CheckCoverage;
 use crate::store::operator::findings::{FindingFilter, fetch_last_checks, list};
 use crate::store::operator::repairs;
 
@@ -76,7 +77,7 @@ pub async fn check(
     let check = BuiltInCheck {
         name: AFTER_COMPENSATION,
         repair: RepairPolicy::Human,
-        only_keys: Some(&checked_keys),
+        coverage: CheckCoverage::Due(&checked_keys),
     };
     let violations = problems.iter().map(|(violation, _)| violation.clone());
     let unresolved =

@@ -5,14 +5,14 @@ use serde_json::json;
 
 use crate::domain::invariant::{
     Invariant, InvariantQuery, InvariantSeverity, InvariantVerdict, RepairPolicy, Violation,
-    merge_by_key,
+    check_keys, merge_by_key,
 };
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::repair::RepairState;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::operator::findings::{
-    InvariantCheck, without_resolved, without_resolved_earlier,
+    CheckCoverage, InvariantCheck, without_resolved, without_resolved_earlier,
 };
 use crate::store::operator::repairs;
 use crate::store::{CommitMode, ReadTx};
@@ -42,8 +42,7 @@ pub struct BuiltInCheck<'c> {
     /// The invariant, without the name of the saga.
     pub name: &'c str,
     pub repair: RepairPolicy,
-    /// The keys that were checked, if not all were.
-    pub only_keys: Option<&'c [String]>,
+    pub coverage: CheckCoverage<'c>,
 }
 
 impl<'c> BuiltInCheck<'c> {
@@ -51,7 +50,7 @@ impl<'c> BuiltInCheck<'c> {
         Self {
             name,
             repair,
-            only_keys: None,
+            coverage: CheckCoverage::All,
         }
     }
 }
@@ -79,15 +78,12 @@ pub async fn record(
         return Ok(violations);
     };
 
-    let violations = match merge_by_key(violations.clone()) {
-        Ok(merged) => merged,
-        Err(reason) => {
-            context
-                .console
-                .warn(&format!("findings were not recorded: {reason}"));
-            return Ok(violations);
-        }
-    };
+    let violations = merge_by_key(violations);
+    if let Err(reason) = check_keys(&violations) {
+        let warning = format!("findings were not recorded: {reason}");
+        context.console.warn(&warning);
+        return Ok(violations);
+    }
 
     if scope.mode == CommitMode::DryRun {
         let read = async |tx: &mut ReadTx<'_>| {
@@ -106,7 +102,7 @@ pub async fn record(
         verdict,
         violations: &violations,
         is_complete: true,
-        only_keys: check.only_keys,
+        coverage: check.coverage,
         checked_at: at,
         error: None,
     };

@@ -34,7 +34,7 @@ impl ProbeReply {
             probe: probe.name.clone(),
             answer: self.answer.clone(),
             details: ProbeDetail::list(&output, &probe.ignored),
-            is_irreversible: probe.is_irreversible,
+            reversibility: probe.reversibility,
         }
     }
 }

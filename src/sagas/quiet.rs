@@ -10,7 +10,23 @@ use crate::domain::saga::repair::RepairKey;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::operator::quiet_sagas::{self, QuietSaga, SagaSighting};
+use crate::store::service::streams::delays::fetch_working_since;
 use crate::store::{CommitMode, ReadTx};
+
+pub const SERVICE_IS_DOWN: &str =
+    "no instance may claim work, so the saga may only be waiting for the service";
+
+/// Since when an instance has been claiming work, or `None` if the service is down.
+pub async fn find_working_since(context: &mut Context<'_>) -> Result<Option<Instant>> {
+    let read = async |tx: &mut ReadTx<'_>| {
+        // A standby can't tell, and can't repair anything either.
+        if tx.capabilities().is_standby {
+            return Ok(Some(Instant::NegInfinity));
+        }
+        fetch_working_since(tx).await
+    };
+    context.store.read(read).await
+}
 
 /// What earlier runs have recorded about some sagas.
 pub struct QuietHistory {
@@ -26,9 +42,10 @@ impl QuietHistory {
         definition: &SagaDefinition,
         saga_ids: Vec<String>,
     ) -> Result<Option<Self>> {
-        let Some(period) = definition.quiet_period else {
+        let period = definition.quiet_period;
+        if period.is_zero() {
             return Ok(None);
-        };
+        }
 
         let read = async |tx: &mut ReadTx<'_>| {
             Ok(Self {
@@ -42,13 +59,38 @@ impl QuietHistory {
 
     /// Says why a job must wait before it compensates a saga that is quiet now, if it must.
     pub fn describe_wait(&self, saga_id: &str, digest: &str) -> Option<String> {
-        let mut sagas = self.sagas.iter();
-        let same = sagas.find(|saga| saga.saga_id == saga_id && saga.digest == digest);
-        if same.is_some_and(|saga| saga.since.saturating_add(self.period) <= self.now) {
-            return None;
-        }
+        let is_over = self
+            .period_end(saga_id, digest)
+            .is_some_and(|end| end <= self.now);
+        (!is_over).then(|| describe_period(self.period))
+    }
 
-        Some(describe_period(self.period))
+    /// Says that a job must wait because the service or its database has only just started, if it must.
+    ///
+    /// The start may have ended an outage that no run has seen. A saga doesn't wait if its period
+    /// was over before both that start and the last look, so a nightly restart can't stop all refunds.
+    pub fn describe_restart(
+        &self,
+        saga_id: &str,
+        digest: &str,
+        started_at: Instant,
+        last_look: Option<Instant>,
+    ) -> Option<String> {
+        let end = self.period_end(saga_id, digest)?;
+        let was_over = last_look.is_some_and(|look| end <= look.min(started_at));
+        let is_recent = started_at.saturating_add(self.period) > self.now;
+        (is_recent && !was_over).then(|| {
+            format!(
+                "the service or its database started in the last {}, so it may still be catching up",
+                format_coarse(self.period)
+            )
+        })
+    }
+
+    fn period_end(&self, saga_id: &str, digest: &str) -> Option<Instant> {
+        let mut sagas = self.sagas.iter();
+        let same = sagas.find(|saga| saga.saga_id == saga_id && saga.digest == digest)?;
+        Some(same.since.saturating_add(self.period))
     }
 }
 
@@ -71,7 +113,7 @@ pub async fn record(
     scope: FindingScope<'_>,
     sightings: Sightings,
 ) -> Result<()> {
-    if definition.quiet_period.is_none() || scope.mode == CommitMode::DryRun {
+    if definition.quiet_period.is_zero() || scope.mode == CommitMode::DryRun {
         return Ok(());
     }
 
@@ -95,7 +137,7 @@ pub async fn restart(
     definition: &SagaDefinition,
     key: &RepairKey,
 ) -> Result<()> {
-    if definition.quiet_period.is_none() {
+    if definition.quiet_period.is_zero() {
         return Ok(());
     }
 

@@ -21,6 +21,7 @@ use crate::output::terminal::Console;
 use crate::platform::environment::host_name;
 use crate::settings::{Env, PARENT_OPERATION, Settings};
 use crate::store::Store;
+use crate::store::operator::production::SessionFacts;
 use crate::store::service::messages::short_ids;
 
 /// The state that every database command runs with.
@@ -37,6 +38,8 @@ pub struct Context<'a> {
     /// The reason that was entered at the prompt, cached so that a command asks only once.
     pub prompted_reason: OnceCell<String>,
     pub route: ChangeRoute,
+    /// What [`load_session_facts`](Self::load_session_facts) has read.
+    pub(super) session_facts: Option<SessionFacts>,
 }
 
 /// How a change reaches the database.
@@ -74,6 +77,7 @@ impl Context<'_> {
             clock_is_fixed: self.clock_is_fixed,
             prompted_reason: OnceCell::new(),
             route: ChangeRoute::Direct,
+            session_facts: None,
         }
     }
 
@@ -247,7 +251,7 @@ impl Context<'_> {
             os_user,
             host,
             parent_operation,
-            environment: self.settings.environment_name(),
+            environments: self.settings.environment_names(),
         })
     }
 

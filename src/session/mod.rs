@@ -6,4 +6,5 @@ pub mod context;
 pub mod fleet;
 pub mod hosted;
 pub mod launch;
+mod production;
 pub mod single_run;

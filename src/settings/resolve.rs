@@ -40,11 +40,8 @@ pub struct Settings {
     pub target: ConnectTarget,
     pub profile: Option<Sourced<String>>,
     pub environment: Option<Sourced<String>>,
-    /// Whether the profile is production, if it says so.
+    /// Whether this is production, if the profile or the database says so.
     pub production: Option<Sourced<bool>>,
-    /// The default profile, if it is a production profile and a variable (the origin) overrides it
-    /// with another database.
-    pub overridden_production_profile: Option<Sourced<String>>,
     /// The variable that contradicts the default profile, if that profile is in use.
     pub rival_variable: Option<RivalVariable>,
     pub schemas: Sourced<ServiceScope>,
@@ -100,25 +97,37 @@ impl Settings {
             .is_some_and(|name| demo::is_demo(&name.value))
     }
 
-    /// Whether the profile says that it is production, or else has an environment of that name.
+    /// Whether the profile says that it is production, or else its environment begins with that.
     pub fn is_production(&self) -> bool {
         match &self.production {
             Some(production) => production.value,
             None => self
                 .environment
                 .as_ref()
-                .is_some_and(|environment| is_production(&environment.value)),
+                .is_some_and(|environment| begins_with_production(&environment.value)),
         }
     }
 
-    /// The environment as approval rules name it.
+    /// The environments whose approval rules apply. The one that the profile states comes first.
+    pub fn environment_names(&self) -> Vec<String> {
+        let production = self.is_production().then(|| PRODUCTION.to_owned());
+        let own = self
+            .environment
+            .as_ref()
+            .map(|it| environment_name(&it.value));
+        let own = own.filter(|name| name != PRODUCTION);
+        match self.production {
+            Some(_) => production.into_iter().chain(own).collect(),
+            None => own.into_iter().chain(production).collect(),
+        }
+    }
+
+    /// `production`, or else the profile's own environment.
     pub fn environment_name(&self) -> Option<String> {
         if self.is_production() {
             return Some(PRODUCTION.to_owned());
         }
-
-        let name = environment_name(&self.environment.as_ref()?.value);
-        (name != PRODUCTION).then_some(name)
+        self.environment_names().pop()
     }
 
     /// Replaces what the profile says about its environment.
@@ -168,22 +177,10 @@ pub(super) fn is_production(environment: &str) -> bool {
         .any(|name| environment.eq_ignore_ascii_case(name))
 }
 
-/// Returns the default profile if it is production and a variable overrides it. Unlike a flag, a
-/// variable may be left over from earlier work.
-fn overridden_production_profile(
-    configuration: &Configuration,
-    selected: &SelectedSource,
-) -> Option<Sourced<String>> {
-    let url = selected.url.as_ref()?;
-    if selected.profile.is_some() || !matches!(url.origin, Origin::Variable(_)) {
-        return None;
-    }
-
-    let name = &configuration.default_profile.as_ref()?.value;
-    let profile = configuration.profiles.get(name)?;
-    let has_production_name = profile.environment.as_deref().is_some_and(is_production);
-    let is_production = profile.production.unwrap_or(has_production_name);
-    is_production.then(|| Sourced::new(name.clone(), url.origin.clone()))
+/// Whether the first word of an environment names production, as in `prod-eu`.
+fn begins_with_production(environment: &str) -> bool {
+    let mut words = environment.split(|c: char| !c.is_alphabetic());
+    words.next().is_some_and(is_production)
 }
 
 /// Resolves all settings. Reads the configuration and password files, and runs the profile's
@@ -332,8 +329,6 @@ impl SettingSources<'_> {
         let reason = problems.ok_or_record(self.read_text_variable("WHIZBANG_REASON"));
         let ticket = problems.ok_or_record(self.read_text_variable("WHIZBANG_TICKET"));
 
-        let overridden_production_profile =
-            overridden_production_profile(&configuration, &self.selected);
         let profile = self.selected.profile.as_ref();
         let profile_name = profile.map(|profile| profile.name.value.as_str());
         let file_origin = configuration
@@ -357,7 +352,6 @@ impl SettingSources<'_> {
             profile: profile.map(|profile| profile.name.clone()),
             environment: self.profile_value(|file| file.environment.clone()),
             production: self.profile_value(|file| file.production),
-            overridden_production_profile,
             schemas: schemas?,
             trace_url: self.profile_value(|file| file.trace_url.clone()),
             partial_view: partial_view?,

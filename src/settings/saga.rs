@@ -10,13 +10,15 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::file::{
-    ConfigFault, deserialize_duration, deserialize_from_str, validate_key, validate_keys,
-    wrong_type_fault,
+    ConfigFault, deserialize_duration, deserialize_duration_or_zero, deserialize_from_str,
+    validate_key, validate_keys, wrong_type_fault,
 };
 use crate::base::glob::Glob;
 use crate::domain::invariant::RepairPolicy;
-use crate::domain::saga::call::{REPAIR_KEY, SAGA_ID, SagaCall, SagaCallee, SagaProbe};
-use crate::domain::saga::{SagaDefinition, SagaMessageMatch};
+use crate::domain::saga::call::{
+    REPAIR_KEY, Reversibility, SAGA_ID, SagaCall, SagaCallee, SagaProbe,
+};
+use crate::domain::saga::{DEFAULT_QUIET_PERIOD, SagaDefinition, SagaMessageMatch};
 
 /// The default timeout of a probe or other call.
 const DEFAULT_CALL_TIMEOUT: Duration = Duration::from_secs(10);
@@ -32,9 +34,8 @@ pub(super) struct SagaFile {
     /// The query's timeout.
     #[serde(default, deserialize_with = "deserialize_duration")]
     timeout: Option<Duration>,
-    /// The states of a saga that is neither finished nor in one of the other lists. If this is set,
-    /// `reconcile` repairs no saga whose state isn't listed. Otherwise, any other state counts as
-    /// running.
+    /// The states of a saga that is neither finished nor in one of the other lists. `reconcile`
+    /// repairs no saga whose state isn't listed, and none at all if only this list is missing.
     #[serde(default)]
     running: Vec<String>,
     /// The final states.
@@ -81,8 +82,8 @@ pub(super) struct SagaFile {
     #[serde(default, deserialize_with = "deserialize_duration")]
     settle: Option<Duration>,
     /// How long a saga must have been quiet before a job compensates it. Choose more than your
-    /// receivers can lag behind. Without it, the first run pays.
-    #[serde(default, deserialize_with = "deserialize_duration")]
+    /// receivers can lag behind. The default is 1 hour, and `"0s"` turns it off.
+    #[serde(default, deserialize_with = "deserialize_duration_or_zero")]
     quiet_period: Option<Duration>,
     /// The call that compensates a saga.
     compensate: Option<CallFile>,
@@ -110,9 +111,9 @@ struct CallFile {
     #[serde(default)]
     ignore: Vec<String>,
     /// Whether a compensation can't undo the probe's step, such as a shipment. If it took effect,
-    /// the saga is left to a person.
-    #[serde(default)]
-    irreversible: bool,
+    /// the saga is left to a person. Without this key, that applies unless the probe reports
+    /// `captured`.
+    irreversible: Option<bool>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -130,13 +131,17 @@ impl SagaFile {
             .into_iter()
             .filter_map(|(name, file)| {
                 let ignored = file.ignore.iter().flat_map(|name| name.parse()).collect();
-                let is_irreversible = file.irreversible;
+                let reversibility = match file.irreversible {
+                    Some(true) => Reversibility::Irreversible,
+                    Some(false) => Reversibility::Reversible,
+                    None => Reversibility::Unstated,
+                };
                 let call = file.into_call()?;
                 Some(SagaProbe {
                     name,
                     call,
                     ignored,
-                    is_irreversible,
+                    reversibility,
                 })
             })
             .collect();
@@ -166,7 +171,7 @@ impl SagaFile {
             probes,
             repair: self.repair,
             settle_time: self.settle.unwrap_or(DEFAULT_SETTLE_TIME),
-            quiet_period: self.quiet_period,
+            quiet_period: self.quiet_period.unwrap_or(DEFAULT_QUIET_PERIOD),
             compensate: self.compensate.and_then(CallFile::into_call),
             complete: self.complete.and_then(CallFile::into_call),
             ..base
@@ -193,7 +198,7 @@ impl CallFile {
         if purpose == CallPurpose::Repair && !self.ignore.is_empty() {
             return Some("has `ignore`, which only a probe can have".to_owned());
         }
-        if purpose == CallPurpose::Repair && self.irreversible {
+        if purpose == CallPurpose::Repair && self.irreversible.is_some() {
             return Some("has `irreversible`, which only a probe can have".to_owned());
         }
         if let Some(error) = self

@@ -40,7 +40,7 @@ fn operation_spec() -> OperationSpec {
         os_user: "ann".into(),
         host: "h".into(),
         parent_operation: None,
-        environment: None,
+        environments: Vec::new(),
     };
 
     OperationSpec {

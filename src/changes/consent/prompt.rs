@@ -9,7 +9,6 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::validate_reason;
 use crate::output::terminal::{self, CommandHost, ConsentForm, ConsentOption};
 use crate::session::context::Context;
-use crate::settings::Sourced;
 
 /// What decides whether a change is confirmed with a prompt.
 pub struct ConfirmationQuestion<'a> {
@@ -186,25 +185,13 @@ pub fn refuse_ambiguous_target(context: &Context<'_>) -> Result<()> {
         .hint("pass `--profile` or `--database-url` to say which database you mean"))
 }
 
-/// Warns if the target is in production, or replaces a default profile that is.
+/// Warns if the target is in production.
 pub fn warn_about_target(context: &mut Context<'_>, service: &str) {
-    let target = &context.settings.target;
-    if context.settings.is_production() {
-        // Cron would mail it after every run.
-        let is_quiet_step = context.globals.output.quiet && context.is_runbook_step();
-        if !is_quiet_step {
-            let warning = format!("production: {target}, schema {service}");
-            context.console.warn(&warning);
-        }
-    } else if let Some(Sourced {
-        value: profile,
-        origin,
-    }) = &context.settings.overridden_production_profile
-    {
-        context.console.warn(&format!(
-            "{origin} overrides the default profile {profile}, including its production \
-             environment and schema; using {target}"
-        ));
+    // Cron would mail it after every run.
+    let is_quiet_step = context.globals.output.quiet && context.is_runbook_step();
+    if context.settings.is_production() && !is_quiet_step {
+        let warning = format!("production: {}, schema {service}", context.settings.target);
+        context.console.warn(&warning);
     }
 }
 

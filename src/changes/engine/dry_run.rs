@@ -201,7 +201,11 @@ impl ChangeRun<'_> {
             other_needs.push("whole ids");
         }
         if trial.needs_approver && !self.flags.break_glass {
-            other_needs.push(approver::APPROVAL_REQUIREMENT);
+            other_needs.push(if self.spec.action.can_be_planned() {
+                approver::APPROVAL_REQUIREMENT
+            } else {
+                "--break-glass, because a rule covers it and it can't wait for approval"
+            });
         }
         trial.print_conclusion(
             context.console,

@@ -10,7 +10,7 @@ use crate::store::operator::requests::{self, RunnerSummary};
 /// Routes a requester's command to a runner. Fails at once if it is a change that no runner would
 /// execute.
 pub async fn choose_route(context: &mut Context<'_>, invocation: &Invocation) -> Result<()> {
-    match context.store.is_requester().await {
+    match context.load_session_facts().await.map(|it| it.is_requester) {
         Ok(true) => {}
         Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
         // The command itself reports other errors, after any mistakes in its flags.

@@ -2,7 +2,7 @@
 
 use super::ClassificationRow;
 use crate::domain::error_text::simple_name;
-use crate::domain::judgement::{ErrorCause, Judgement};
+use crate::domain::judgement::{ErrorCause, Judgement, RuleBasis};
 use crate::domain::signature::normalize_error;
 use crate::domain::tables::WorkTable;
 use crate::output::format::{Layout, Screen, Text, short_type};
@@ -48,7 +48,10 @@ pub(super) fn draw(rows: &[ClassificationRow], layout: &Layout) -> Screen {
 
 /// Offers a rule for an error about which only the team can decide.
 fn draw_rule(row: &ClassificationRow) -> Option<Screen> {
-    let judgement = row.judgement.as_ref().filter(|it| !it.is_configured)?;
+    let judgement = row.judgement.as_ref()?;
+    if judgement.basis == RuleBasis::Configured {
+        return None;
+    }
     let signature = row.signature.as_deref()?;
     let mut lines = vec!["[[classify]]".to_owned()];
     let introduction = match judgement.cause {
@@ -114,10 +117,9 @@ fn describe_message(row: &ClassificationRow) -> Option<String> {
 }
 
 fn describe_rule(judgement: &Judgement) -> String {
-    let origin = if judgement.is_configured {
-        "from your configuration"
-    } else {
-        "built in"
+    let origin = match judgement.basis {
+        RuleBasis::BuiltIn => "built in",
+        RuleBasis::Signature | RuleBasis::Configured => "from your configuration",
     };
     format!("{} ({origin})", judgement.rule)
 }

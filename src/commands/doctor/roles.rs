@@ -51,6 +51,27 @@ pub(super) async fn check_private_functions(tx: &mut ReadTx<'_>) -> Result<Optio
     Ok(Some(finding))
 }
 
+/// Reports the roles that have become approvers or requesters by default privileges.
+pub(super) async fn check_blanket_grants(tx: &mut ReadTx<'_>) -> Result<Option<DoctorFinding>> {
+    let grants = private_functions::list_blanket_grants(tx).await?;
+    if grants.is_empty() {
+        return Ok(None);
+    }
+
+    let roles = Vec::from_iter(grants.iter().map(|grant| grant.role.as_str()));
+    let text = format!(
+        "{} can approve or request changes, because of default privileges or a grant on all \
+         functions",
+        name_roles(&roles)
+    );
+    let remedy = "run this as the owner of the whizbang_operator schema. If a role should approve \
+                  or request, then apply `whizbang migrate grants` for it:";
+    let finding = DoctorFinding::warning("default-privileges", text)
+        .with_remedy(remedy)
+        .with_code(grants.into_iter().map(|grant| grant.revoke_statement));
+    Ok(Some(finding))
+}
+
 fn list_finding(holders: &[AbilityHolder], ability: RoleAbility) -> DoctorFinding {
     let (check, activity) = match ability {
         RoleAbility::Write => ("writers", "write to the service's tables"),

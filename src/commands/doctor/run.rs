@@ -48,6 +48,7 @@ impl DoctorArgs {
                 let sharing = service_boundary::fetch_sharing(tx).await?;
                 findings.extend(sharing.as_ref().map(check_service_boundary));
                 findings.extend(roles::check_private_functions(tx).await?);
+                findings.extend(roles::check_blanket_grants(tx).await?);
                 Ok(findings)
             })
             .await;

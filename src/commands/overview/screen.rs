@@ -96,7 +96,7 @@ fn draw_problems(service: &ServiceVitals) -> Screen {
 
     let mut screen = Screen::default();
     if problems.is_empty() && service.table_locks.is_empty() {
-        screen.append(draw_verdict(service, unknowns.is_empty()));
+        screen.append(draw_verdict(service));
     }
 
     let entries = locked_table_entry(service)
@@ -109,32 +109,29 @@ fn draw_problems(service: &ServiceVitals) -> Screen {
 }
 
 /// Draws what the overview says if it has no problem to list.
-fn draw_verdict(service: &ServiceVitals, is_all_known: bool) -> Screen {
-    let mut results = service.check_results.iter();
-    let critical = results.find(|result| result.effective_state() == CheckState::Critical);
-    let has_postponed = !attention::list_postponed(service).is_empty()
-        || attention::describe_holds_until_deploy(service).is_some();
-
+fn draw_verdict(service: &ServiceVitals) -> Screen {
     let mut screen = Screen::default();
-    if let Some(critical) = critical {
+    if let Some(critical) = attention::find_critical(service) {
         let command =
             SuggestedCommand::new(&critical.command).for_service(service.service.as_str());
         let text = format!("{} is still critical", command!("check"));
         let acknowledge = command!("check --ack {} --until +12h", critical.name);
         let acknowledge = acknowledge.for_service(service.service.as_str());
-        let way_out = has_postponed
+        let way_out = attention::has_postponed_work(service)
             .then(|| format!("If that can wait for the postponed work, run {acknowledge}."));
         let entry = Entry::marked(Mark::Critical, text)
             .details([Text::muted(as_sentence(&critical.message))])
             .details(way_out.map(Text::muted));
         screen.entries([entry.command(&command)]);
-    } else if !is_all_known || !service.is_loaded() {
-        screen.line("No problems were found, but not everything was checked.");
-    } else if has_postponed {
-        screen.line("Nothing is urgent, but some work has only been postponed.");
-    } else {
-        screen.line(Text::from("Nothing needs attention.").toned(Tone::Good));
+        return screen;
     }
+
+    match attention::CalmVerdict::of(service) {
+        verdict @ attention::CalmVerdict::AllClear => {
+            screen.line(Text::from(verdict.sentence()).toned(Tone::Good))
+        }
+        verdict => screen.line(verdict.sentence()),
+    };
     screen
 }
 
@@ -187,17 +184,11 @@ fn starved_inbox_entry(service: &ServiceVitals) -> Option<Entry> {
 /// Lists the checks and the invariants that have no result, although they should.
 fn unknown_entries(service: &ServiceVitals) -> Vec<Entry> {
     let invariant_gaps = attention::find_invariant_gaps(service);
-    let is_explained_by_gaps = |result: &CheckResult| {
-        result.name == CheckName::Invariants
-            && result.error_status.is_none()
-            && !invariant_gaps.describe().is_empty()
-    };
     let is_explained_by_lock =
         |result: &CheckResult| result.has_waited_for_lock() && !service.table_locks.is_empty();
-    let (locked_out, results): (Vec<_>, Vec<_>) =
-        attention::unknown_results(&service.check_results)
-            .filter(|result| !is_explained_by_gaps(result))
-            .partition(|result| is_explained_by_lock(result));
+    let (locked_out, results): (Vec<_>, Vec<_>) = attention::unexplained_results(service)
+        .into_iter()
+        .partition(|result| is_explained_by_lock(result));
 
     let mut entries = Vec::new();
     if !locked_out.is_empty() {

@@ -1,12 +1,14 @@
 //! `whizbang policy`: subcommands that manage the rules for approvals and payload view logging.
 
+mod reset_production;
 pub mod set;
 pub mod show;
 
 use clap::Subcommand;
 
 use crate::domain::conclusion::Conclusion;
-use crate::error::Result;
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
 use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
@@ -16,6 +18,9 @@ pub enum PolicyCommand {
     Show(show::PolicyShowArgs),
     /// Set how many items can be changed without approval (whizbang_operator schema owner only)
     Set(set::PolicySetArgs),
+    /// Remove the mark that makes every session of the service production (whizbang_operator schema
+    /// owner only)
+    ResetProduction(reset_production::ResetProductionArgs),
 }
 
 impl PolicyCommand {
@@ -23,6 +28,38 @@ impl PolicyCommand {
         match self {
             Self::Show(show) => show.run(context).await.map(Conclusion::from),
             Self::Set(set) => set.run(context).await,
+            Self::ResetProduction(reset) => reset.run(context).await,
         }
     }
+}
+
+/// Only the current schema enforces what the rules are said to cover.
+async fn warn_if_rules_are_narrower(context: &mut Context<'_>) -> Result<()> {
+    if context
+        .load_session_facts()
+        .await?
+        .marked_services
+        .is_none()
+    {
+        context.console.warn(&format!(
+            "until the owner runs {}, `any` covers no refunds, and `replay` and `compensate` \
+             cover only their own commands",
+            command!("migrate run")
+        ));
+    }
+    Ok(())
+}
+
+/// Rewrites a permission error to say that only the owner may do this, since no grant would help.
+fn explain_forbidden(error: Error) -> Error {
+    if error.status() != ExitStatus::Forbidden {
+        return error;
+    }
+
+    Error::new(
+        ExitStatus::Forbidden,
+        "only the owner of the whizbang_operator schema can change the policy",
+    )
+    .hint("connect as that role, which `\\dn whizbang_operator` shows in psql")
+    .because(error)
 }

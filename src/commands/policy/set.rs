@@ -9,10 +9,9 @@ use crate::changes::OneStepChange;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::recorded::StoredName;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::Result;
 use crate::flags::reason::ChangeArgs;
 use crate::input::audit_text::AuditText;
-use crate::invocation::suggest::{command, quote};
 use crate::session::context::Context;
 use crate::settings::environment_name;
 use crate::store::AuditedTx;
@@ -25,14 +24,15 @@ const ANY: &str = "any";
 #[command(
     mut_arg("break_glass", |arg| arg.hide(true)),
     after_long_help = "All matching rules apply, and the strictest wins. The environment comes \
-                       from the profile of the person making the change. A rule for any \
-                       environment applies regardless of profile. A rule for `look` doesn't \
+                       from the profile of the person making the change, and a service that is \
+                       marked as production is also in that one. A rule for `replay` also covers \
+                       the other commands that let dead letters run, except `undo`. A rule for `look` doesn't \
                        require approval. Instead, it records in the audit log who viewed message \
                        payloads."
 )]
 pub struct PolicySetArgs {
-    /// Action, such as `replay`; use `any` for all message changes, `reconcile` for a job's
-    /// repairs, or `look` for payload views
+    /// Action, such as `replay`; use `any` for all message changes and refunds, `compensate` for
+    /// refunds, or `look` for payload views
     #[arg(value_name = "ACTION", value_parser = action_parser())]
     action: RuleAction,
     /// Require approval for changes to more than N items, or log views of more than N messages; 0
@@ -82,9 +82,14 @@ impl PolicySetArgs {
             );
         }
 
+        super::warn_if_rules_are_narrower(context).await?;
+
         let environment = environment_name(&self.environment);
         if self.action == RuleAction::Any && self.over == Some(0) {
-            warn_about_freeze(context, &environment);
+            context.console.warn(
+                "a freeze also stops your jobs, so a circuit breaker won't pause messages that \
+                 keep failing",
+            );
         }
 
         let message = match self.over {
@@ -129,37 +134,6 @@ impl PolicySetArgs {
             .parameters(rule)
             .write(context, write_rule)
             .await
-            .map_err(explain_forbidden)
+            .map_err(super::explain_forbidden)
     }
-}
-
-/// Says what a rule for every change doesn't stop, and what it stops that is easily forgotten.
-fn warn_about_freeze(context: &mut Context<'_>, environment: &str) {
-    let scope = if environment == ANY {
-        String::new()
-    } else {
-        format!(" --environment {}", quote(environment))
-    };
-    context.console.warn(&format!(
-        "refunds go on during a freeze. To stop them, also run {} and {}",
-        command!("policy set reconcile --over 0{scope}"),
-        command!("policy set compensate --over 0{scope}")
-    ));
-    context.console.warn(
-        "a freeze also stops your jobs, so a circuit breaker won't pause messages that keep failing",
-    );
-}
-
-/// Rewrites a permission error to say that only the owner may do this, since no grant would help.
-fn explain_forbidden(error: Error) -> Error {
-    if error.status() != ExitStatus::Forbidden {
-        return error;
-    }
-
-    Error::new(
-        ExitStatus::Forbidden,
-        "only the owner of the whizbang_operator schema can change the policy",
-    )
-    .hint("connect as that role, which `\\dn whizbang_operator` shows in psql")
-    .because(error)
 }

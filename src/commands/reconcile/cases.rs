@@ -59,6 +59,8 @@ pub(super) enum Urgency {
 }
 
 /// A saga and its problems.
+///
+/// Every overdue saga has one, but few are examined, so the large fields are boxed.
 #[derive(Default)]
 pub struct SagaCase {
     pub saga_id: String,
@@ -68,24 +70,26 @@ pub struct SagaCase {
     pub problems: Vec<SagaProblem>,
     /// When the saga passed its deadline plus the settle time, if it has.
     pub overdue_since: Option<Instant>,
-    pub open_repair: Option<RecordedRepair>,
+    pub open_repair: Option<Box<RecordedRepair>>,
     pub(super) rejections: Vec<RepairRejection>,
     /// The participants' answers to the probes.
     pub answers: Vec<ParticipantAnswer>,
     pub probed_at: Option<Instant>,
     /// What to store about those answers.
-    pub(super) probed: Option<ProbedSaga>,
+    pub(super) probed: Option<Box<ProbedSaga>>,
     /// What an earlier run has stored.
-    pub(super) last_probed: Option<ProbedSaga>,
+    pub(super) last_probed: Option<Box<ProbedSaga>>,
     pub(super) activity: SagaActivity,
     /// What the saga needs first, if its messages are why it isn't compensated.
-    pub(super) need: Option<SagaNeed>,
+    pub(super) need: Option<Box<SagaNeed>>,
     /// Whether its compensation is proposed to a person before the quiet period is over.
     pub(super) is_early: bool,
     /// The proposed action, or `None` until the saga has been probed.
     pub proposal: Option<RepairProposal>,
     /// The outcome of the repair, if this run attempted one.
-    pub repair_report: Option<RepairReport>,
+    pub repair_report: Option<Box<RepairReport>>,
+    /// Whether this run has begun the repair, and has no result of it.
+    pub(super) is_in_progress: bool,
 }
 
 impl SagaCase {
@@ -266,7 +270,7 @@ impl SagaCase {
     /// Either the participants can tell how it ended, or it was interrupted before its effect and
     /// can be made or abandoned.
     pub fn resumable_repair(&self) -> Option<&RecordedRepair> {
-        self.open_repair.as_ref().filter(|open_repair| {
+        self.open_repair.as_deref().filter(|open_repair| {
             self.is_repair_confirmable()
                 || matches!(
                     open_repair.next_step(),
@@ -454,8 +458,10 @@ impl Reconciliation {
         if self.cases.len() > limit {
             self.take_turns(limit);
             // If a final state was renamed, every order of the past is overdue.
-            self.cases.sort_by_key(|case| case.is_unlisted(definition));
-            self.unexamined = self.cases.split_off(limit);
+            self.cases
+                .sort_by_cached_key(|case| case.is_unlisted(definition));
+            let examined = self.cases.drain(..limit).collect();
+            self.unexamined = std::mem::replace(&mut self.cases, examined);
         }
         without_case
     }
@@ -466,11 +472,12 @@ impl Reconciliation {
         proposed.count() as u64
     }
 
-    pub(super) fn any_repaired(&self) -> bool {
-        self.cases
-            .iter()
-            .filter_map(|case| case.repair_report.as_ref())
-            .any(|repaired| repaired.outcome.result == ItemResult::Done)
+    pub(super) fn list_repaired(&self) -> Vec<String> {
+        let repaired = self.cases.iter().filter(|case| {
+            let report = case.repair_report.as_ref();
+            report.is_some_and(|it| it.outcome.result == ItemResult::Done)
+        });
+        repaired.map(|case| case.saga_id.clone()).collect()
     }
 
     /// Probes each saga and proposes what to do.
@@ -517,7 +524,8 @@ impl Reconciliation {
             }
             if let Some((saga, at)) = case.saga.as_ref().zip(case.probed_at) {
                 let anomaly = case.find_anomaly(definition);
-                case.probed = ProbedSaga::new(saga, &case.answers, &proposal, anomaly, at);
+                let probed = ProbedSaga::new(saga, &case.answers, &proposal, anomaly, at);
+                case.probed = probed.map(Box::new);
             }
             case.proposal = Some(proposal);
         }

@@ -17,7 +17,7 @@ use crate::store::{CommitMode, ReadTx};
 impl SagaCase {
     /// The answers of this run, or else the stored ones if the saga hasn't changed since.
     pub(super) fn known_answers(&self) -> Option<&ProbedSaga> {
-        let known = self.probed.as_ref().or(self.last_probed.as_ref())?;
+        let known = self.probed.as_deref().or(self.last_probed.as_deref())?;
         (known.revision == self.saga.as_ref()?.revision()).then_some(known)
     }
 
@@ -54,13 +54,11 @@ impl Reconciliation {
         context: &mut Context<'_>,
         definition: &SagaDefinition,
     ) -> Result<()> {
-        let read = async |tx: &mut ReadTx<'_>| {
-            let ids = self.cases.iter().map(|case| case.saga_id.clone());
-            probed_sagas::fetch(tx, &definition.name, Some(ids.collect())).await
-        };
+        let read =
+            async |tx: &mut ReadTx<'_>| probed_sagas::fetch(tx, &definition.name, None).await;
         let mut by_id = context.store.read(read).await?;
         for case in &mut self.cases {
-            case.last_probed = by_id.remove(&case.saga_id);
+            case.last_probed = by_id.remove(&case.saga_id).map(Box::new);
         }
         Ok(())
     }
@@ -97,7 +95,7 @@ impl Reconciliation {
         are_participants_up: bool,
     ) -> Result<()> {
         let probed = Vec::from_iter(self.cases.iter().filter_map(|case| {
-            let mut probed = case.probed.clone()?;
+            let mut probed = *case.probed.clone()?;
             probed.is_held_up = case.need.is_some();
             probed.fails_alone =
                 probed.silent_probe.is_some() && (are_participants_up || case.is_known_to_fail());

@@ -31,7 +31,7 @@ use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::invocation::suggest::quote;
-use crate::sagas::aftermath::{self, Aftermath};
+use crate::sagas::aftermath;
 use crate::sagas::findings::FindingScope;
 use crate::sagas::probe::Prober;
 use crate::sagas::{findings, repair};
@@ -194,6 +194,7 @@ impl ReconcileArgs {
 
         check_expected(result.proposed_count(), self.change.expect)?;
         if !apply {
+            repairs::note_approval(context, &definition, &result, limits).await;
             return report::print(context, &run, &result, prober, RepairIntent::Propose);
         }
 
@@ -240,8 +241,9 @@ impl ReconcileArgs {
         }
 
         findings::record_failed_compensations(context, definition, service).await?;
-        if result.any_repaired() {
-            refresh_findings(context, definition, service).await;
+        let repaired_ids = result.list_repaired();
+        if !repaired_ids.is_empty() {
+            refresh_findings(context, definition, service, &repaired_ids).await;
         }
         Ok(())
     }
@@ -302,7 +304,7 @@ fn with_progress_hints(
     result: &Reconciliation,
 ) -> Error {
     if let Some(payments) = news::describe_payments(&definition.name, &result.cases) {
-        error = error.hint(format!("this run has already {}", as_clause(&payments)));
+        error = error.hint(format!("this run has {}", as_clause(&payments)));
     }
     error.hint("run `reconcile` again for the remaining sagas; it repeats no repair")
 }
@@ -374,18 +376,17 @@ fn unchecked_invariant_error(invariant: &str, error: Error) -> Error {
     explain_query_failure(error, &unknown, &format!("the invariant {invariant}"))
 }
 
-/// Checks a kind of saga again after a repair, which closes the findings that no longer apply.
+/// Checks some sagas again after their repairs, which closes the findings that no longer apply.
 ///
 /// A failure is only a warning, because the repair has been made.
 pub(super) async fn refresh_findings(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
     service: &str,
+    saga_ids: &[String],
 ) {
-    // Only the findings are needed, so there is no ledger and nothing is probed.
     let scope = FindingScope::recording(service);
-    let found = search::find(context, definition, scope, None, Aftermath::default());
-    if let Err(error) = found.await {
+    if let Err(error) = search::recheck(context, definition, scope, saga_ids).await {
         let cause = error.message_with_causes();
         context.console.warn(&format!(
             "findings for repaired sagas stay open until the next check: {cause}"

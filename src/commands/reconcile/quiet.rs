@@ -3,6 +3,7 @@
 
 use super::cases::{Reconciliation, SagaCase};
 use crate::base::duration::format_coarse;
+use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::changes::consent::prompt::ask_to_include;
 use crate::domain::saga::need::{NeedKind, SagaNeed};
@@ -14,10 +15,8 @@ use crate::sagas::activity;
 use crate::sagas::findings::FindingScope;
 use crate::sagas::quiet::{self, QuietHistory, Sightings};
 use crate::session::context::Context;
-use crate::store::ReadTx;
-use crate::store::operator::quiet_sagas::SagaSighting;
+use crate::store::operator::quiet_sagas::{SagaSighting, fetch_server_start};
 use crate::store::service::sagas::messages::SagaItemScope;
-use crate::store::service::streams::delays::may_any_instance_claim;
 
 impl Reconciliation {
     /// Looks at the messages of the cases. This comes after the probes, so that the recorded time
@@ -35,20 +34,26 @@ impl Reconciliation {
         let ids = cases.iter().map(|case| case.saga_id.clone()).collect();
         let history = QuietHistory::fetch(context, definition, ids).await?;
 
-        let is_working = is_service_working(context).await?;
-        // During an outage, the reason to wait is the service and not the quiet period.
-        let history = if is_working { history } else { None };
+        let working_since = quiet::find_working_since(context).await?;
+        let rules = QuietRules {
+            definition,
+            now: context.store.server_now().unwrap_or_else(|| context.now()),
+            // During an outage, the reason to wait is the service and not the quiet period.
+            history: history.as_ref().zip(working_since),
+            server_started_at: context.store.read(fetch_server_start).await?,
+            is_attended,
+        };
 
         let mut sightings = Vec::new();
         for (case, activity) in cases.iter_mut().zip(activities) {
             case.activity = activity;
-            sightings.extend(case.check_quiet(history.as_ref(), is_attended));
+            sightings.extend(case.check_quiet(&rules));
             if let Some(need) = &case.need {
                 activity::abbreviate(context, &need.message);
             }
         }
 
-        if is_working {
+        if working_since.is_some() {
             return quiet::record(context, definition, scope, Sightings::Of(sightings)).await;
         }
 
@@ -58,7 +63,11 @@ impl Reconciliation {
 
     fn wait_for_service(&mut self) {
         for case in &mut self.cases {
-            self.awaits_service |= case.wait_for_service();
+            // An interrupted repair has to stay due. It waits just before its effect instead.
+            if case.has_proposed_repair() && case.resumable_repair().is_none() {
+                case.wait_for_service();
+                self.awaits_service = true;
+            }
         }
     }
 
@@ -73,9 +82,7 @@ impl Reconciliation {
                 .iter_mut()
                 .filter(|case| case.is_early && case.has_proposed_repair()),
         );
-        let Some(period) = definition.quiet_period else {
-            return Ok(());
-        };
+        let period = definition.quiet_period;
         if early.is_empty() {
             return Ok(());
         }
@@ -109,33 +116,26 @@ impl Reconciliation {
     }
 }
 
-/// Whether any instance may claim work. A standby can't tell, and can't repair anything either.
-pub(super) async fn is_service_working(context: &mut Context<'_>) -> Result<bool> {
-    let read = async |tx: &mut ReadTx<'_>| {
-        Ok(tx.capabilities().is_standby || may_any_instance_claim(tx).await?)
-    };
-    context.store.read(read).await
+/// What decides whether the sagas of one run have been quiet for long enough.
+struct QuietRules<'r> {
+    definition: &'r SagaDefinition,
+    now: Instant,
+    /// What earlier runs have seen, and since when the service has been working.
+    history: Option<(&'r QuietHistory, Instant)>,
+    server_started_at: Instant,
+    is_attended: bool,
 }
 
 impl SagaCase {
-    /// Withdraws a new repair, and returns whether there was one. While the service is down, a saga that is
-    /// under way looks like one that is stuck. An interrupted repair has been decided, so it goes on.
-    pub(super) fn wait_for_service(&mut self) -> bool {
-        let is_new = matches!(self.proposal, Some(RepairProposal::Make(_)))
-            && self.resumable_repair().is_none();
-        if is_new {
-            let why = "no instance may claim work, so it may only be waiting for the service";
-            self.proposal = Some(RepairProposal::Wait(why.to_owned()));
-        }
-        is_new
+    /// Withdraws the proposed repair. While the service is down, a saga that is under way looks like
+    /// one that is stuck.
+    pub(super) fn wait_for_service(&mut self) {
+        self.proposal = Some(RepairProposal::Wait(quiet::SERVICE_IS_DOWN.to_owned()));
     }
 
     /// Returns what to record, unless this run has learned nothing about how quiet the saga is.
-    fn check_quiet(
-        &mut self,
-        history: Option<&QuietHistory>,
-        is_attended: bool,
-    ) -> Option<SagaSighting> {
+    fn check_quiet(&mut self, rules: &QuietRules<'_>) -> Option<SagaSighting> {
+        let is_attended = rules.is_attended;
         let mut sighting = SagaSighting {
             saga_id: self.saga_id.clone(),
             digest: None,
@@ -148,22 +148,41 @@ impl SagaCase {
             return None;
         }
 
-        let history = history?;
+        let (history, working_since) = rules.history?;
         let digest = self
             .activity
             .digest_with(self.saga.as_ref()?, &self.answers);
         // An interrupted repair has been decided, and may already hold the saga's messages.
-        if self.resumable_repair().is_none()
-            && let Some(why) = history.describe_wait(&self.saga_id, &digest)
-        {
+        if self.resumable_repair().is_none() {
+            let last_look = self.last_probed.as_ref().map(|it| it.at);
+            // The instances may have outlived an outage of the database since the last look.
+            let mut starts = vec![working_since];
+            if last_look.is_some_and(|look| look < rules.server_started_at) {
+                starts.push(rules.server_started_at);
+            }
+            let restart =
+                |start| history.describe_restart(&self.saga_id, &digest, start, last_look);
+            let wait = history.describe_wait(&self.saga_id, &digest);
+            let wait = wait.or_else(|| starts.into_iter().find_map(restart));
             if is_attended {
-                self.is_early = true;
+                self.is_early = wait.is_some();
+                // The released message may be the service's own refund, so the prompt doesn't offer it.
+                let release = self
+                    .activity
+                    .describe_recent_release(rules.definition, rules.now);
+                self.postpone(release);
             } else {
-                self.proposal = Some(RepairProposal::Wait(why));
+                self.postpone(wait);
             }
         }
         sighting.digest = Some(digest);
         Some(sighting)
+    }
+
+    fn postpone(&mut self, why: Option<String>) {
+        if let Some(why) = why {
+            self.proposal = Some(RepairProposal::Wait(why));
+        }
     }
 
     fn wait_for(&mut self, need: SagaNeed) {
@@ -180,9 +199,9 @@ impl SagaCase {
                 NeedKind::Time => RepairProposal::Wait(need.summary()),
                 _ => RepairProposal::Human(need.summary()),
             });
-            self.need = Some(need);
+            self.need = Some(Box::new(need));
         } else if awaits_own_refund {
-            self.need = Some(need);
+            self.need = Some(Box::new(need));
         }
     }
 }

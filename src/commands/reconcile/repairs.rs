@@ -1,16 +1,19 @@
 //! Makes the proposed repairs, and follows up on unfinished ones.
 
-use super::ReconcileLimits;
 use super::cases::{Reconciliation, SagaCase};
 use super::preview::RepairPreview;
-use super::quiet::is_service_working;
+use super::{ReconcileLimits, news};
+use crate::changes::consent::approver::APPROVAL_REQUIREMENT;
+use crate::commands::runbook::report_news;
+use crate::domain::runbook::StepNews;
 use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::repair::RepairProposal;
-use crate::error::Result;
+use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ActionReason;
 use crate::sagas::probe::Prober;
+use crate::sagas::quiet::find_working_since;
 use crate::sagas::repair::{
-    self, CallOutcome, JobFindings, RepairHistory, RepairInitiator, RepairTask,
+    self, CallOutcome, JobFindings, RepairHistory, RepairInitiator, RepairReport, RepairTask,
 };
 use crate::session::context::Context;
 use crate::store::postgres::named_lock::NamedLock;
@@ -79,6 +82,29 @@ pub(super) async fn preview<'c>(
     Ok(preview)
 }
 
+/// Says in a run without `--apply` that the proposed repairs would wait for an approver.
+pub(super) async fn note_approval(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    reconciliation: &Reconciliation,
+    limits: ReconcileLimits,
+) {
+    let proposed = reconciliation
+        .cases
+        .iter()
+        .filter(|it| it.has_proposed_repair());
+    // If a rule covers any repair, it covers the compensations.
+    let case = proposed.min_by_key(|case| !case.is_compensation_proposed());
+    // A reader may not ask the policy.
+    if let Some(task) = case.and_then(|case| build_task(definition, case, limits))
+        && task.needs_approval(context, 0).await.unwrap_or_default()
+    {
+        let repair = task.repair.noun();
+        let note = format!("Each {repair} needs {APPROVAL_REQUIREMENT}.");
+        context.console.note(&note);
+    }
+}
+
 /// Makes as many repairs as the limits allow, and stops early if the participants stop answering,
 /// their calls keep failing, or a signal has arrived.
 ///
@@ -95,7 +121,8 @@ pub(super) async fn apply(
 ) -> Result<()> {
     let mut new_repair_count = 0;
     let mut failed_call_count = 0;
-    for case in &mut reconciliation.cases {
+    for position in 0..reconciliation.cases.len() {
+        let case = &mut reconciliation.cases[position];
         if !is_due(case, new_repair_count, limits) {
             continue;
         }
@@ -111,23 +138,22 @@ pub(super) async fn apply(
         }
 
         lock.ensure_held().await?;
-        if !is_service_working(context).await? && case.wait_for_service() {
+        if case.has_proposed_repair() && find_working_since(context).await?.is_none() {
+            case.wait_for_service();
             reconciliation.awaits_service = true;
             continue;
         }
-        let Some(task) = build_task(definition, case, limits) else {
+
+        // This process may be killed during the call, or stopped before or after it.
+        case.is_in_progress = true;
+        report_payments(context, definition, reconciliation);
+        let case = &mut reconciliation.cases[position];
+        let attempted = attempt(context, definition, case, reason, prober, limits).await;
+        case.is_in_progress =
+            matches!(&attempted, Err(it) if it.status() == ExitStatus::Unavailable);
+        let Some(repaired) = attempted? else {
             continue;
         };
-
-        let found = JobFindings {
-            answers: &case.answers,
-            probed_at: case.probed_at,
-            messages: case
-                .is_compensation_proposed()
-                .then(|| case.activity.digest()),
-        };
-        let spec = repair::plan_for_job(context, &task, found, reason, prober).await?;
-        let repaired = repair::run(context, &task, &spec, prober).await?;
 
         // Otherwise the same refusals would use up the limit every night. A person has confirmed
         // only the sagas in the preview.
@@ -140,9 +166,45 @@ pub(super) async fn apply(
             Some(CallOutcome::Failed(_)) => failed_call_count += 1,
             None => {}
         }
-        case.repair_report = Some(repaired);
+        case.repair_report = Some(Box::new(repaired));
+        report_payments(context, definition, reconciliation);
     }
     Ok(())
+}
+
+async fn attempt(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    case: &SagaCase,
+    reason: &ActionReason,
+    prober: &mut Prober,
+    limits: ReconcileLimits,
+) -> Result<Option<RepairReport>> {
+    let Some(task) = build_task(definition, case, limits) else {
+        return Ok(None);
+    };
+
+    let found = JobFindings {
+        answers: &case.answers,
+        probed_at: case.probed_at,
+        messages: case
+            .is_compensation_proposed()
+            .then(|| case.activity.digest()),
+    };
+    let spec = repair::plan_for_job(context, &task, found, reason, prober).await?;
+    repair::run(context, &task, &spec, prober).await.map(Some)
+}
+
+fn report_payments(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    reconciliation: &Reconciliation,
+) {
+    let paid_so_far = StepNews {
+        receipt: news::describe_payments(&definition.name, &reconciliation.cases),
+        ..StepNews::default()
+    };
+    report_news(context, &paid_so_far);
 }
 
 /// Builds the task for a case. A resumed repair keeps the invariant that it was started under.

@@ -457,7 +457,7 @@ pub static KIND: ReportKind<SagaCase> = ReportKind {
             "the unfinished message or dead letter that it waits for",
         )
         .wide_only()
-        .with_cell(|case| case.need.as_ref().and_then(SagaNeed::message_id).into()),
+        .with_cell(|case| case.need.as_deref().and_then(SagaNeed::message_id).into()),
     ],
     id: "saga_id",
     shape: ReportShape::List,

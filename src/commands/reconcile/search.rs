@@ -1,7 +1,7 @@
 //! Finds what needs reconciling: overdue sagas, violated invariants, differences from a ledger, and
 //! unfinished repairs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
@@ -18,6 +18,8 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::sagas::aftermath::Aftermath;
 use crate::sagas::findings::{self, BuiltInCheck, FindingScope};
 use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::operator::findings::CheckCoverage;
 use crate::store::operator::repairs;
 use crate::store::service::sagas;
 
@@ -27,30 +29,74 @@ struct SagaScan<'s> {
     ledger: Option<ProviderLedger>,
     overdue: DescribedViolations,
     differences: DescribedViolations,
-    /// The sagas that are overdue or differ from the ledger, by id.
-    sagas: BTreeMap<String, SagaCase>,
+    /// The sagas that are overdue or differ from the ledger.
+    cases: CaseList,
     reconciliation: Reconciliation,
+}
+
+/// The cases by their sagas' ids. A map of the cases themselves would take twice the memory.
+#[derive(Default)]
+struct CaseList {
+    cases: Vec<SagaCase>,
+    positions: BTreeMap<String, usize>,
+}
+
+impl CaseList {
+    fn get_or_add(&mut self, saga_id: &str) -> &mut SagaCase {
+        let position = self.positions.entry(saga_id.to_owned()).or_insert_with(|| {
+            self.cases.push(SagaCase {
+                saga_id: saga_id.to_owned(),
+                ..SagaCase::default()
+            });
+            self.cases.len() - 1
+        });
+        &mut self.cases[*position]
+    }
+
+    fn add_problem(&mut self, saga_id: &str, problem: SagaProblem) {
+        let problems = &mut self.get_or_add(saga_id).problems;
+        problems.reserve_exact(1);
+        problems.push(problem);
+    }
+
+    /// Keeps the cases that have work left, and sorts them as [`Reconciliation::cases`] describes.
+    fn into_sorted(self, definition: &SagaDefinition) -> Vec<SagaCase> {
+        let mut cases = self.cases;
+        cases.retain(|case| !case.problems.is_empty() || case.open_repair.is_some());
+        for case in &mut cases {
+            case.status = case.saga.as_ref().map(|saga| definition.status(saga));
+        }
+
+        cases.sort_by_cached_key(|case| {
+            let overdue = case.overdue_since.unwrap_or(Instant::NegInfinity);
+            (case.urgency(), overdue, case.saga_id.clone())
+        });
+        cases
+    }
 }
 
 /// Violations with their descriptions.
 type DescribedViolations = Vec<(Violation, ProblemWording)>;
 
 impl<'s> SagaScan<'s> {
+    fn new(definition: &'s SagaDefinition, ledger: Option<ProviderLedger>) -> Self {
+        Self {
+            definition,
+            ledger,
+            overdue: Vec::new(),
+            differences: Vec::new(),
+            cases: CaseList::default(),
+            reconciliation: Reconciliation::default(),
+        }
+    }
+
     /// Checks every saga against its deadline and the ledger.
     async fn run(
         context: &mut Context<'_>,
         definition: &'s SagaDefinition,
         ledger: Option<ProviderLedger>,
     ) -> Result<Self> {
-        let mut scan = Self {
-            definition,
-            ledger,
-            overdue: Vec::new(),
-            differences: Vec::new(),
-            sagas: BTreeMap::new(),
-            reconciliation: Reconciliation::default(),
-        };
-
+        let mut scan = Self::new(definition, ledger);
         let fixed_now = context.clock_is_fixed.then(|| context.now());
         let is_only_kind = context.settings.sagas.or_default().value.len() == 1;
         let mut ids = SagaIdCollector::start(context.console, is_only_kind);
@@ -118,13 +164,9 @@ impl<'s> SagaScan<'s> {
         };
 
         if overdue.is_some() || differs_from_ledger {
-            let saga_id = saga.saga_id.clone();
-            let case = SagaCase {
-                saga: Some(saga),
-                overdue_since: overdue,
-                ..SagaCase::default()
-            };
-            self.sagas.insert(saga_id, case);
+            let case = self.cases.get_or_add(&saga.saga_id);
+            case.saga = Some(saga);
+            case.overdue_since = overdue;
         }
     }
 
@@ -178,57 +220,58 @@ pub(super) async fn find(
     aftermath: Aftermath,
 ) -> Result<Reconciliation> {
     let has_ledger = ledger.is_some();
-    let mut scan = SagaScan::run(context, definition, ledger).await?;
+    let scan = SagaScan::run(context, definition, ledger).await?;
     let mut reconciliation = scan.reconciliation;
+    let mut cases = scan.cases;
 
-    let mut problems = record_findings(
-        context,
-        definition,
-        scope,
-        PAST_DEADLINE,
-        definition.repair,
-        scan.overdue,
-    )
-    .await?;
-    if has_ledger {
-        let policy = Some(RepairPolicy::Human);
-        let differences = record_findings(
-            context,
-            definition,
-            scope,
-            "ledger",
-            policy,
-            scan.differences,
+    let deadline = (PAST_DEADLINE, definition.repair, scan.overdue);
+    let ledger = has_ledger.then_some(("ledger", Some(RepairPolicy::Human), scan.differences));
+    for (check, policy, described) in [deadline].into_iter().chain(ledger) {
+        record_findings(
+            context, definition, scope, check, policy, described, &mut cases,
         )
         .await?;
-        problems.extend(differences);
     }
-    problems.extend(
-        check_invariants(
-            context,
-            definition,
-            scope,
-            &mut reconciliation.unchecked_invariants,
-        )
-        .await?,
-    );
+
+    let unchecked = &mut reconciliation.unchecked_invariants;
+    let mut problems = check_invariants(context, definition, scope, unchecked).await?;
     reconciliation.unanswered_afterwards_count = aftermath.unanswered_count;
     for (violation, predicate) in aftermath.problems {
         problems.push((violation, problem_after_compensation(definition, predicate)));
     }
-
-    let mut cases: BTreeMap<String, SagaCase> = BTreeMap::new();
     for (violation, problem) in problems {
-        let id = violation.saga_id.unwrap_or(violation.key);
-        let case = cases
-            .entry(id)
-            .or_insert_with_key(|id| scan.sagas.remove(id).unwrap_or_default());
-        case.problems.push(problem);
+        cases.add_problem(&violation.saga_id.unwrap_or(violation.key), problem);
     }
     add_repairs_and_sagas(context, definition, &mut cases).await?;
 
-    reconciliation.cases = into_sorted_cases(definition, cases);
+    reconciliation.cases = cases.into_sorted(definition);
     Ok(reconciliation)
+}
+
+/// Checks some sagas again after their repairs, which closes the findings that no longer apply.
+pub(super) async fn recheck(
+    context: &mut Context<'_>,
+    definition: &SagaDefinition,
+    scope: FindingScope<'_>,
+    saga_ids: &[String],
+) -> Result<()> {
+    let read = async |tx: &mut ReadTx<'_>| sagas::find(tx, definition, saga_ids).await;
+    let mut scan = SagaScan::new(definition, None);
+    for saga in context.store.read(read).await? {
+        scan.add(saga, context.now());
+    }
+
+    let check = BuiltInCheck {
+        name: PAST_DEADLINE,
+        repair: definition.repair.unwrap_or(RepairPolicy::Human),
+        coverage: CheckCoverage::Repaired(saga_ids),
+    };
+    let overdue = scan.overdue.into_iter().map(|(violation, _)| violation);
+    findings::record(context, definition, scope, check, overdue.collect()).await?;
+
+    // An invariant's query can't be limited to some sagas, but the number of its rows is.
+    check_invariants(context, definition, scope, &mut Vec::new()).await?;
+    Ok(())
 }
 
 fn problem_after_compensation(definition: &SagaDefinition, predicate: String) -> SagaProblem {
@@ -243,28 +286,7 @@ fn problem_after_compensation(definition: &SagaDefinition, predicate: String) ->
     }
 }
 
-/// Fills in each case's id and status, and sorts them as [`Reconciliation::cases`] describes.
-fn into_sorted_cases(
-    definition: &SagaDefinition,
-    cases: BTreeMap<String, SagaCase>,
-) -> Vec<SagaCase> {
-    let mut cases: Vec<SagaCase> = cases
-        .into_iter()
-        .map(|(saga_id, case)| SagaCase {
-            saga_id,
-            status: case.saga.as_ref().map(|saga| definition.status(saga)),
-            ..case
-        })
-        .collect();
-
-    cases.sort_by_key(|case| {
-        let overdue = case.overdue_since.unwrap_or(Instant::NegInfinity);
-        (case.urgency(), overdue, case.saga_id.clone())
-    });
-    cases
-}
-
-/// Records violations of a built-in `check` as findings, and returns the unresolved ones.
+/// Records violations of a built-in `check` as findings, and adds the unresolved ones to the cases.
 async fn record_findings(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
@@ -272,37 +294,37 @@ async fn record_findings(
     check: &str,
     policy: Option<RepairPolicy>,
     described: DescribedViolations,
-) -> Result<Vec<(Violation, SagaProblem)>> {
+    cases: &mut CaseList,
+) -> Result<()> {
     // Sagas that share an id form one violation, but each keeps its own description.
-    let mut wordings: BTreeMap<String, Vec<ProblemWording>> = BTreeMap::new();
+    let mut wordings = Vec::new();
     let mut violations = Vec::new();
     for (violation, wording) in described {
-        let of_key = wordings.entry(violation.key.clone()).or_default();
-        of_key.push(wording);
+        wordings.push((violation.key.clone(), wording));
         violations.push(violation);
     }
 
     let built_in = BuiltInCheck::of_all(check, policy.unwrap_or(RepairPolicy::Human));
     let unresolved = findings::record(context, definition, scope, built_in, violations).await?;
+    let unresolved = BTreeSet::from_iter(unresolved.into_iter().map(|it| it.key));
 
     let urgency = if check == PAST_DEADLINE {
         Urgency::Late
     } else {
         Urgency::Inconsistent
     };
-    let mut problems = Vec::new();
-    for violation in unresolved {
-        for wording in wordings.remove(&violation.key).unwrap_or_default() {
+    for (saga_id, wording) in wordings {
+        if unresolved.contains(&saga_id) {
             let problem = SagaProblem {
                 invariant: definition.built_in_invariant_name(check),
                 policy,
                 wording,
                 urgency,
             };
-            problems.push((violation.clone(), problem));
+            cases.add_problem(&saga_id, problem);
         }
     }
-    Ok(problems)
+    Ok(())
 }
 
 /// Checks the configured invariants of this kind of saga.
@@ -356,7 +378,7 @@ async fn check_invariants(
 async fn add_repairs_and_sagas(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
-    cases: &mut BTreeMap<String, SagaCase>,
+    cases: &mut CaseList,
 ) -> Result<()> {
     let (open_repairs, rejections) = context
         .store
@@ -367,27 +389,24 @@ async fn add_repairs_and_sagas(
         })
         .await?;
     for open_repair in open_repairs {
-        let case = cases.entry(open_repair.saga_id.clone()).or_default();
-        case.open_repair = Some(open_repair);
+        let case = cases.get_or_add(&open_repair.saga_id);
+        case.open_repair = Some(Box::new(open_repair));
     }
     for rejection in rejections {
-        if let Some(case) = cases.get_mut(&rejection.saga_id) {
-            case.rejections.push(rejection);
+        if let Some(position) = cases.positions.get(&rejection.saga_id) {
+            cases.cases[*position].rejections.push(rejection);
         }
     }
 
-    let missing_ids: Vec<String> = cases
-        .iter()
-        .filter(|(_, case)| case.saga.is_none())
-        .map(|(id, _)| id.clone())
-        .collect();
+    let missing = cases.cases.iter().filter(|case| case.saga.is_none());
+    let missing_ids = Vec::from_iter(missing.map(|case| case.saga_id.clone()));
     if !missing_ids.is_empty() {
         let sagas = context
             .store
             .read(async |tx| sagas::find(tx, definition, &missing_ids).await)
             .await?;
         for saga in sagas {
-            let case = cases.entry(saga.saga_id.clone()).or_default();
+            let case = cases.get_or_add(&saga.saga_id);
             case.saga = Some(saga);
         }
     }

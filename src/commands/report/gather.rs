@@ -9,12 +9,11 @@ use super::incident::{
     StuckStreamSeries, TopRows,
 };
 use super::summary::format_count;
-use super::{ReportArgs, money};
+use super::{ReportArgs, money, results};
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::base::time_bound::TimeBound;
 use crate::base::time_window::{PeriodCounts, TimeWindow};
-use crate::commands::audit::list::format_item_counts;
 use crate::commands::operation::describe::terms;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::ChangeAction;
@@ -27,7 +26,7 @@ use crate::domain::status_filter::StatusFilter;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::time::parse_bound;
-use crate::health::attention;
+use crate::health::attention::{self, CalmVerdict};
 use crate::health::vitals::ServiceVitals;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::session::context::Context;
@@ -157,6 +156,10 @@ impl ReportArgs {
                 .filter(|vitals| !vitals.partial_tables.contains(&TablePart::Outbox))
                 .and_then(ServiceVitals::backlog),
             dead_letter_states: current.and_then(ServiceVitals::dead_letter_states),
+            calm_verdict: current.map(CalmVerdict::of),
+            postponed_sagas: current
+                .map(|it| it.postponed_sagas.clone())
+                .unwrap_or_default(),
             invariant_gaps: current
                 .map(|vitals| attention::find_invariant_gaps(vitals).describe())
                 .unwrap_or_default(),
@@ -432,7 +435,7 @@ impl IncidentReader<'_> {
 
         operations.sort_by_key(|operation| (operation.ran_at(), operation.operation_id));
         let changes = operations.into_iter().map(|operation| ReportedChange {
-            item_counts: format_item_counts(&operation),
+            item_counts: results::describe(&operation),
             command: command!("audit show {}", operation.operation_id)
                 .for_service(self.service)
                 .line(),

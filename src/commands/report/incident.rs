@@ -10,7 +10,9 @@ use crate::domain::dead_letter_state::DeadLetterTotals;
 use crate::domain::operation::OperationState;
 use crate::domain::recorded::Recorded;
 use crate::domain::redact::Redactor;
+use crate::domain::saga::SagaKey;
 use crate::domain::tables::WorkTable;
+use crate::health::attention::CalmVerdict;
 use crate::health::checks::CheckName;
 use crate::invocation::suggest::SuggestedCommand;
 use crate::store::service::health::incident::{AffectedCustomer, DeadLetterSeries};
@@ -41,7 +43,11 @@ pub struct Incident {
     /// The changes, oldest first.
     pub changes: Option<Vec<ReportedChange>>,
     pub problems: Option<Vec<ReportedProblem>>,
+    /// What the overview says if there are no problems.
+    pub calm_verdict: Option<CalmVerdict>,
     pub on_hold: Vec<ReportedHold>,
+    /// The stuck sagas that wait for a message on hold.
+    pub postponed_sagas: Vec<SagaKey>,
     pub gaps: Vec<ReportGap>,
 }
 
@@ -97,7 +103,7 @@ pub struct ReportedChange {
     pub actor: String,
     pub action: Recorded<ChangeAction>,
     pub state: OperationState,
-    /// Such as `5 replayed, 3 skipped`.
+    /// Such as `5 replayed, 3 skipped`. For a repair, it names the saga and its money.
     pub item_counts: String,
     pub done: i64,
     pub undone: Option<i64>,
@@ -209,7 +215,11 @@ impl Incident {
             }
         }
         for change in self.changes.iter_mut().flatten() {
-            texts.extend([&mut change.actor, &mut change.reason]);
+            texts.extend([
+                &mut change.actor,
+                &mut change.reason,
+                &mut change.item_counts,
+            ]);
             texts.extend(&mut change.ticket);
             texts.extend(&mut change.filter);
         }
@@ -220,6 +230,7 @@ impl Incident {
             texts.extend([&mut hold.description, &mut hold.reason]);
             texts.extend(&mut hold.actor);
         }
+        texts.extend(self.postponed_sagas.iter_mut().map(|(_, id)| id));
         for sum in &mut self.money {
             texts.extend(&mut sum.currency);
         }

@@ -21,8 +21,9 @@ pub(super) fn render(incidents: &[Incident], unreachable: &[String], zone: Repor
 
 fn render_service(incident: &Incident, zone: ReportZone) -> String {
     let mut document = format!(
-        "# Incident report: {}\n\n{}\n",
+        "# Incident report: {}\n\n{}\n\n{}\n",
         text(&incident.name()),
+        text(&summary::verdict(incident).text),
         zone.format_window(&incident.window)
     );
 
@@ -90,7 +91,12 @@ fn table_or_message(
 }
 
 fn render_problems(incident: &Incident) -> String {
-    let verdict = summary::verdict(incident).text;
+    let is_known = incident.problems.is_some() && !incident.has_gap(ReportPart::Needs);
+    let message = if is_known {
+        "No problems are open."
+    } else {
+        "Unknown."
+    };
     let rows = incident.problems.iter().flatten().map(|problem| {
         vec![
             problem.state.to_owned(),
@@ -98,7 +104,7 @@ fn render_problems(incident: &Incident) -> String {
             code(&problem.command),
         ]
     });
-    table_or_message(&verdict, &["State", "Problem", "Command"], rows)
+    table_or_message(message, &["State", "Problem", "Command"], rows)
 }
 
 fn render_holds(incident: &Incident, zone: ReportZone) -> String {

@@ -12,6 +12,7 @@ mod kind;
 mod markdown;
 mod money;
 mod page;
+mod results;
 mod screen;
 mod summary;
 mod time_format;

@@ -5,7 +5,9 @@ use super::summary::{figures_and_facts, verdict};
 use super::time_format::ReportZone;
 use crate::base::sentences::capitalize;
 use crate::base::text::counted;
+use crate::domain::change::ChangeAction;
 use crate::domain::check::CheckState;
+use crate::domain::operation::OperationState;
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
 
@@ -70,6 +72,17 @@ pub(super) fn draw(incident: &Incident, zone: ReportZone, has_several_services: 
         screen
             .heading("On hold")
             .entries(incident.on_hold.iter().map(hold_entry));
+    }
+
+    // A cancelled plan has usually been replaced by another.
+    let changes = incident.changes.iter().flatten();
+    let changes = changes.filter(|it| it.state != OperationState::Cancelled);
+    let repairs = changes.filter(|it| it.action.known().is_some_and(ChangeAction::is_repair));
+    let repairs =
+        repairs.map(|it| Entry::marked(Mark::Bullet, Text::data(capitalize(&it.item_counts))));
+    let repairs = Vec::from_iter(repairs);
+    if !repairs.is_empty() {
+        screen.heading("Repairs").entries(repairs);
     }
 
     screen.heading(format!("{name}, {}", zone.format_window(&incident.window)));

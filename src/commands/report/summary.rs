@@ -1,6 +1,7 @@
 //! The headline figures of a report, which all human-readable formats share.
 
 use super::incident::{ErrorGroup, Incident, MoneySource, MoneySum, ReportPart, ReportedChange};
+use crate::health::attention::CalmVerdict;
 use crate::output::format::short_error;
 
 pub(super) const UNKNOWN: &str = "unknown";
@@ -68,16 +69,23 @@ pub(super) struct ReportVerdict {
 }
 
 pub(super) fn verdict(incident: &Incident) -> ReportVerdict {
-    match incident.problems.as_deref() {
-        Some([]) if !incident.has_gap(ReportPart::Needs) => ReportVerdict {
-            state: "ok",
-            text: "The checks found nothing that needs attention.".to_owned(),
+    match (incident.problems.as_deref(), incident.calm_verdict) {
+        (Some([]), Some(calm)) => ReportVerdict {
+            state: match calm {
+                CalmVerdict::StillCritical => "critical",
+                CalmVerdict::NotAllChecked => "unknown",
+                CalmVerdict::OnlyPostponed | CalmVerdict::AllClear => "ok",
+            },
+            text: match name_postponed_sagas(incident) {
+                Some(sagas) => format!("{} {sagas}", calm.sentence()),
+                None => calm.sentence().to_owned(),
+            },
         },
-        None | Some([]) => ReportVerdict {
+        (None | Some([]), _) => ReportVerdict {
             state: "unknown",
             text: "Can't tell whether anything needs attention.".to_owned(),
         },
-        Some(problems) => {
+        (Some(problems), _) => {
             let state = if problems.iter().any(|problem| problem.state == "critical") {
                 "critical"
             } else {
@@ -95,6 +103,14 @@ pub(super) fn verdict(incident: &Incident) -> ReportVerdict {
             }
         }
     }
+}
+
+fn name_postponed_sagas(incident: &Incident) -> Option<String> {
+    let ((kind, id), others) = incident.postponed_sagas.split_first()?;
+    Some(match others.len() {
+        0 => format!("The stuck {kind} saga {id} waits for a message on hold."),
+        count => format!("The stuck {kind} saga {id} and {count} more wait for messages on hold."),
+    })
 }
 
 /// The message to show in place of an empty list of holds.

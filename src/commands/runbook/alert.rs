@@ -8,8 +8,10 @@ use crate::domain::check::CheckState;
 use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::{RunbookStep, StepNews, StepOutput, StepResult};
+use crate::error::{Error, ExitStatus};
 use crate::invocation::shell::quote_argument;
 use crate::invocation::suggest::{SuggestedCommand, command};
+use crate::notify;
 use crate::session::context::Context;
 
 /// Builds the alert, which names the failed step and a command that shows why it failed.
@@ -45,6 +47,24 @@ pub(super) fn build(context: &Context<'_>, run: &RunbookRun<'_>, reports: &[Step
         }
     }
     alert
+}
+
+/// Turns the alert into that of a run that has ended with an error, and so has proved nothing. An
+/// interrupted run is worth a post only if it has paid.
+pub(super) fn after_failure(
+    mut alert: Alert,
+    error: &Error,
+    profile: Option<&str>,
+) -> Option<Alert> {
+    alert.problems.clear();
+    if error.status() != ExitStatus::Interrupted {
+        return Some(notify::with_failure(alert, error, profile));
+    }
+
+    alert.unchecked = vec![notify::EVERY_KEY.to_owned()];
+    let note = "The job was stopped before it had finished.";
+    alert.notes.push(note.to_owned());
+    (!alert.receipts.is_empty()).then_some(alert)
 }
 
 fn describe_unfinished(name: &str, news: &StepNews, command: &SuggestedCommand) -> AlertProblem {

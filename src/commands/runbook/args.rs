@@ -148,7 +148,7 @@ impl RunbookArgs {
         let runbook = self.with_reason_and_ticket(runbook, context)?;
         // The shape `busy_operations` builds the same name.
         let lock_name = format!("runbook:{}", runbook.name);
-        let Some(_lock) = self.alone.lock(context, &[lock_name]).await? else {
+        let Some(mut lock) = self.alone.lock(context, &[lock_name]).await? else {
             return Ok(ExitStatus::Ok.into());
         };
 
@@ -158,7 +158,7 @@ impl RunbookArgs {
             yes: self.yes || runbook.yes,
             redactor: context.settings.redactor(),
         };
-        run.run(context).await
+        run.run(context, &mut lock).await
     }
 
     /// Takes the reason and the ticket from the flags, the file or the environment, in that order.

@@ -32,7 +32,7 @@ const MAX_OUTPUT_BYTES: u64 = 16 * 1024 * 1024;
 /// Starts the last line of a step's output if the step has failed. Its standard error can't be read
 /// instead, because that has to remain the user's terminal.
 const ERROR_PREFIX: &str = "whizbang-step-error: ";
-/// Starts the line before that, or else the last, if the step has news for the team.
+/// Starts a line with the step's news for the team. A later one replaces it.
 const NEWS_PREFIX: &str = "whizbang-step-news: ";
 const MAX_ERROR_CHARS: usize = 300;
 
@@ -81,13 +81,15 @@ impl StepLauncher {
         let mut guard = ChildGuard(child);
 
         let process_id = guard.0.id();
+        let mut stdout = Vec::new();
         let result = tokio::select! {
-            result = wait_with_output(&mut guard.0) => Some(result),
+            result = wait_with_output(&mut guard.0, &mut stdout) => Some(result),
             () = self.wait_until_overdue(step, process_id) => None,
         };
         let Some(result) = result else {
             let output = StepOutput {
                 exit_code: ExitStatus::Timeout as u8,
+                news: split_news(&String::from_utf8_lossy(&stdout)).1,
                 ..StepOutput::default()
             };
             return Ok(FinishedStep {
@@ -96,8 +98,7 @@ impl StepLauncher {
             });
         };
 
-        let (status, stdout) = result.map_err(spawn_error)?;
-        Ok(parse_output(step, status, &stdout))
+        Ok(parse_output(step, result.map_err(spawn_error)?, &stdout))
     }
 
     /// Passes a stop of the runbook on to the step, and returns once the step should have ended.
@@ -149,16 +150,18 @@ impl StepLauncher {
 }
 
 /// Waits for the child to end. Output beyond [`MAX_OUTPUT_BYTES`] is read and discarded.
-async fn wait_with_output(child: &mut Child) -> io::Result<(process::ExitStatus, Vec<u8>)> {
-    let mut stdout = Vec::new();
+async fn wait_with_output(
+    child: &mut Child,
+    stdout: &mut Vec<u8>,
+) -> io::Result<process::ExitStatus> {
     if let Some(pipe) = child.stdout.take() {
         let mut pipe = pipe.take(MAX_OUTPUT_BYTES);
         // After a read error, partial output is better than none.
-        let _ = pipe.read_to_end(&mut stdout).await;
+        let _ = pipe.read_to_end(stdout).await;
         let _ = tokio::io::copy(pipe.get_mut(), &mut tokio::io::sink()).await;
     }
 
-    Ok((child.wait().await?, stdout))
+    child.wait().await
 }
 
 /// Parses a step's standard output as a report if possible, and otherwise keeps it as a message.
@@ -170,19 +173,17 @@ fn parse_output(step: &RunbookStep, status: process::ExitStatus, stdout: &[u8]) 
         .unwrap_or(ExitStatus::Failed as u8);
     let text = String::from_utf8_lossy(stdout);
     let (stdout, error) = split_last_line(&text, ERROR_PREFIX);
-    let (stdout, news) = split_last_line(stdout, NEWS_PREFIX);
+    let (stdout, news) = split_news(stdout);
     let mut output = StepOutput {
         exit_code: exit,
         error: error.filter(|_| exit != 0),
-        news: news
-            .and_then(|json| serde_json::from_str(&json).ok())
-            .unwrap_or_default(),
+        news,
         was_killed: status.code().is_none(),
         ..StepOutput::default()
     };
 
     if step.has_json_report
-        && let Ok(report) = serde_json::from_str::<Value>(stdout)
+        && let Ok(report) = serde_json::from_str::<Value>(&stdout)
     {
         output.row_count = report["data"]
             .as_array()
@@ -200,6 +201,19 @@ fn parse_output(step: &RunbookStep, status: process::ExitStatus, stdout: &[u8]) 
         output,
         message: Some(text).filter(|text| !text.is_empty()),
     }
+}
+
+/// Takes the lines with news out of the output, and returns the latest news too.
+fn split_news(output: &str) -> (String, StepNews) {
+    let mut rest = String::new();
+    let mut news = StepNews::default();
+    for line in output.split_inclusive('\n') {
+        match line.strip_prefix(NEWS_PREFIX).map(serde_json::from_str) {
+            Some(Ok(latest)) => news = latest,
+            _ => rest.push_str(line),
+        }
+    }
+    (rest, news)
 }
 
 /// Takes the last line off the output if it has this prefix, and returns the rest of that line too.
@@ -241,9 +255,9 @@ pub fn report_to_parent(console: &mut Console, error: &Error) {
     let _ = console.print(&format!("{ERROR_PREFIX}{line}\n"));
 }
 
-/// Passes news to the runbook, if this process is one of its steps. This must follow its report.
+/// Passes news to the runbook, if this process is one of its steps.
 pub fn report_news(context: &mut Context<'_>, news: &StepNews) {
-    if is_step(&context.env) && *news != StepNews::default() {
+    if is_step(&context.env) {
         let _ = context
             .console
             .print(&format!("{NEWS_PREFIX}{}\n", json!(news)));

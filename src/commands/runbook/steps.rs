@@ -11,6 +11,7 @@ use super::process::{FinishedStep, StepLauncher};
 use super::report::{KIND, StepReport};
 use super::{alert, screen};
 use crate::base::ids::IdSpace;
+use crate::base::sentences::as_clause;
 use crate::base::text::abbreviate;
 use crate::changes::consent::prompt;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
@@ -26,7 +27,9 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::invocation::{Flag, TypedCommand};
 use crate::output::format::{NextStep, Summary};
+use crate::output::terminal::is_closed_pipe;
 use crate::session::context::Context;
+use crate::store::postgres::named_lock::NamedLock;
 use crate::store::{OperationSpec, UnfinishedWork};
 
 pub(super) const SKIPPED_MESSAGE: &str = "The runbook stopped because the step skipped messages, and \
@@ -64,7 +67,7 @@ enum ConditionCheck {
 }
 
 impl RunbookRun<'_> {
-    pub async fn run(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+    pub async fn run(&self, context: &mut Context<'_>, lock: &mut NamedLock) -> Result<Conclusion> {
         let makes_changes = self
             .runbook
             .steps
@@ -90,12 +93,14 @@ impl RunbookRun<'_> {
         if let Some(spec) = &spec {
             waiting = earlier_runs::settle(context, self.runbook, spec).await?;
             progress.set_unfinished(Some(UnfinishedWork::Runbook(spec.operation_id)));
+            context.load_session_facts().await?;
             context.store.begin_run(spec).await?;
+            context.announce_production_mark().await;
         }
 
         let operation_id = spec.as_ref().map(|spec| spec.operation_id);
         let launcher = create_launcher(context, self.runbook, operation_id);
-        let (reports, status) = self.run_steps(context, &launcher, &waiting).await;
+        let (reports, status) = self.run_steps(context, &launcher, &waiting, lock).await;
 
         // Print the report even if the result can't be recorded.
         let outcomes: Vec<ItemOutcome> = reports.iter().map(to_item_outcome).collect();
@@ -103,22 +108,33 @@ impl RunbookRun<'_> {
         let record_result = self.record(context, spec.as_ref(), &outcomes, &run).await;
         progress.set_unfinished(None);
 
-        let stop = progress.postponed_stop();
-        let status = stop.unwrap_or(status);
-        self.print_report(
-            context,
-            &reports,
-            &ItemTally::from_outcomes(&outcomes),
-            operation_id,
-            status,
-        )?;
-        record_result?;
+        let failure = find_failure(progress.postponed_stop(), record_result, lock, &reports).await;
+        let status = failure.as_ref().map_or(status, Error::status);
+        let tally = ItemTally::from_outcomes(&outcomes);
+        let print_result = self.print_report(context, &reports, &tally, operation_id, status);
 
-        match stop {
-            Some(ExitStatus::Timeout) => Err(Error::new(status, "the runbook timed out")),
-            Some(_) => Err(Error::new(status, "the runbook was interrupted")),
-            None => Ok(Conclusion::from(status).with_alert(alert::build(context, self, &reports))),
+        // Returning an error would lose the alert, which says what the steps have paid.
+        let alert = alert::build(context, self, &reports);
+        let (mut error, alert) = match (failure, print_result) {
+            (None, Ok(())) => return Ok(Conclusion::from(status).with_alert(alert)),
+            (None, Err(error)) => (error, Some(alert)),
+            (Some(error), _) => {
+                let alert = alert::after_failure(alert, &error, context.profile_name());
+                (error, alert)
+            }
+        };
+        for receipt in alert.iter().flat_map(|it| &it.receipts) {
+            error = error.hint(format!("this run has {}", as_clause(receipt)));
         }
+        if !is_closed_pipe(&error) {
+            context.console.error(&error);
+        }
+
+        let conclusion = Conclusion::from(error.status());
+        Ok(match alert {
+            Some(alert) => conclusion.with_alert(alert),
+            None => conclusion,
+        })
     }
 
     fn summarize(&self, reports: &[StepReport], was_stopped: bool) -> JobRun {
@@ -183,13 +199,14 @@ impl RunbookRun<'_> {
         Ok(())
     }
 
-    /// Runs the steps until one fails or the runbook is stopped. Returns a report for each step,
+    /// Runs the steps until one fails, the runbook is stopped, or it loses its lock. Returns a report for each step,
     /// and the worst exit status.
     async fn run_steps(
         &self,
         context: &mut Context<'_>,
         launcher: &StepLauncher,
         waiting: &WaitingSteps,
+        lock: &mut NamedLock,
     ) -> (Vec<StepReport>, ExitStatus) {
         let mut reports: Vec<StepReport> = Vec::with_capacity(self.runbook.steps.len());
         let mut statuses = Vec::new();
@@ -198,15 +215,16 @@ impl RunbookRun<'_> {
                 .iter()
                 .any(|report| report.result == StepResult::Failed);
             let is_stopping = context.store.progress().is_stop_postponed();
-            let (report, status) = if has_failed || is_stopping {
-                (
-                    self.step_report(step, StepResult::NotRun, None),
-                    ExitStatus::Ok,
-                )
-            } else {
-                self.run_step(context, launcher, waiting, step, number, &reports)
-                    .await
-            };
+            let (report, status) =
+                if has_failed || is_stopping || (number > 1 && lock.ensure_held().await.is_err()) {
+                    (
+                        self.step_report(step, StepResult::NotRun, None),
+                        ExitStatus::Ok,
+                    )
+                } else {
+                    self.run_step(context, launcher, waiting, step, number, &reports)
+                        .await
+                };
             reports.push(report);
             statuses.push(status);
         }
@@ -436,6 +454,34 @@ impl RunbookRun<'_> {
             context.console.suggest_in_any_format(step);
         }
         Ok(())
+    }
+}
+
+/// Finds what has ended a run, or kept it from being recorded, apart from a failed step.
+async fn find_failure(
+    stop: Option<ExitStatus>,
+    record_result: Result<()>,
+    lock: &mut NamedLock,
+    reports: &[StepReport],
+) -> Option<Error> {
+    let has_step = |result| reports.iter().any(|report| report.result == result);
+    let was_cut_short = has_step(StepResult::NotRun) && !has_step(StepResult::Failed);
+
+    match (record_result, stop) {
+        // The next run cancels the operation of one that has no lock.
+        (Err(error), _)
+            if error.status() == ExitStatus::Forbidden && lock.ensure_held().await.is_err() =>
+        {
+            let message = "this run has lost its lock, and another run has taken over";
+            Some(Error::new(ExitStatus::Unavailable, message))
+        }
+        (Err(error), _) => Some(error),
+        (_, Some(status @ ExitStatus::Timeout)) => {
+            Some(Error::new(status, "the runbook timed out"))
+        }
+        (_, Some(status)) => Some(Error::new(status, "the runbook was interrupted")),
+        (_, None) if was_cut_short => lock.ensure_held().await.err(),
+        (_, None) => None,
     }
 }
 

@@ -44,7 +44,7 @@ pub struct ManualRepairArgs {
     /// past-deadline]
     #[arg(long, value_name = "NAME")]
     invariant: Option<String>,
-    /// Repeat a repair that was already attempted
+    /// Repeat a repair that was already attempted, or that the service may be making itself
     #[arg(long)]
     again: bool,
     #[command(flatten)]
@@ -68,7 +68,7 @@ impl ManualRepairArgs {
             return Ok(PreviewCounts::ready(1).into());
         }
 
-        let history = RepairHistory::fetch(context, &definition, &saga.saga_id).await?;
+        let mut history = RepairHistory::fetch(context, &definition, &saga.saga_id).await?;
         let invariant = match &self.invariant {
             Some(invariant) => invariant.clone(),
             None => choose_invariant(context, &definition, &saga, repair, &history).await?,
@@ -80,6 +80,7 @@ impl ManualRepairArgs {
             repair,
             initiator: RepairInitiator::Person { again: self.again },
         };
+        history.ignore_outdated_requests(context, &task).await?;
 
         let mut prober = Prober::with_rate(PROBES_PER_SECOND);
         let preview = match self.preview_on_runner(context, &saga).await? {
@@ -364,7 +365,7 @@ async fn finish(
             .read(async |tx| findings::fetch_for_saga(tx, &definition.name, saga_id).await)
             .await?;
         if saga_findings.iter().any(InvariantFinding::is_open) {
-            refresh_findings(context, definition, &service).await;
+            refresh_findings(context, definition, &service, std::slice::from_ref(saga_id)).await;
         }
     }
 

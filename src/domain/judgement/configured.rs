@@ -5,7 +5,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use super::rules::limit_retry;
-use super::{ErrorCause, FailureCase, Judgement, JudgementLimits, TriedRule, Verdict};
+use super::{ErrorCause, FailureCase, Judgement, JudgementLimits, RuleBasis, TriedRule, Verdict};
 use crate::base::glob::{Glob, MAX_PATTERN_BYTES};
 use crate::base::message_type::MessageType;
 use crate::domain::error_text::simple_name;
@@ -121,6 +121,17 @@ impl ConfiguredRule {
             && self.signatures.is_empty()
     }
 
+    pub fn basis(&self) -> RuleBasis {
+        let reads_reason = !self.error_contains.is_empty()
+            || !self.error_matches.is_empty()
+            || !self.statuses.is_empty();
+        if self.signatures.is_empty() || reads_reason {
+            RuleBasis::Configured
+        } else {
+            RuleBasis::Signature
+        }
+    }
+
     pub(super) fn evaluate(&self, case: &FailureCase<'_>, limits: JudgementLimits) -> TriedRule {
         let (judgement, about) = match self.first_mismatch(case) {
             Some(condition) => (None, format!("different {condition}")),
@@ -149,7 +160,7 @@ impl ConfiguredRule {
             cause: ErrorCause::of_recognized(verdict),
             rule: self.name.clone(),
             why,
-            is_configured: true,
+            basis: self.basis(),
             attempts_used_up: case.attempts_used_up(limits),
         }
     }

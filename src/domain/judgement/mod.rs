@@ -118,11 +118,22 @@ pub struct Judgement {
     pub rule: String,
     /// Why the rule matched, without a full stop.
     pub why: String,
-    /// Whether the rule is the team's own. A built-in one only advises.
-    pub is_configured: bool,
+    pub basis: RuleBasis,
     /// Whether [`JudgementLimits::attempts`] is reached. This says nothing about the error, so it
     /// never changes the verdict.
     pub attempts_used_up: bool,
+}
+
+/// How far the rule behind a judgement can be trusted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RuleBasis {
+    /// A built-in rule, which only advises.
+    BuiltIn,
+    /// A rule of the team that knows the error only by its signature. That masks quoted text, which
+    /// is where a provider gives its reason, so it can't tell a rejection from a timeout.
+    Signature,
+    /// Any other rule of the team.
+    Configured,
 }
 
 impl Judgement {

@@ -101,7 +101,7 @@ impl BuiltInRule {
             cause: self.cause(case, verdict),
             rule: rule.clone(),
             why,
-            is_configured: false,
+            basis: super::RuleBasis::BuiltIn,
             attempts_used_up: case.attempts_used_up(limits),
         });
 

@@ -3,8 +3,6 @@
 //! A saga is *quiet* if it has no unfinished message. A published message leaves no trace, so only
 //! two looks that find the same, a quiet period apart, show that its receiver has had time to act.
 
-use std::time::Duration;
-
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
@@ -15,12 +13,10 @@ use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::dead_letter_state::DeadLetterState;
-use crate::domain::judgement::ErrorCause;
+use crate::domain::judgement::{ErrorCause, RuleBasis};
 use crate::domain::postponement::{PostponementKind, Postponer};
 use crate::domain::status::Disposition;
 
-/// How long screens take a requeued message to be on its way, if no quiet period is set.
-const ASSUMED_QUIET_PERIOD: Duration = Duration::from_secs(3600);
 /// How many unfinished messages get a warning of their own.
 const MAX_NAMED_MESSAGES: usize = 3;
 
@@ -35,8 +31,8 @@ pub struct SagaMessage {
     /// Who has postponed it, if that is recorded.
     pub postponed_by: Option<String>,
     pub cause: Option<ErrorCause>,
-    /// Whether the cause comes from one of the team's own rules, or a person has accepted it.
-    pub is_cause_confirmed: bool,
+    /// What the cause rests on. A person's acceptance counts like one of the team's rules.
+    pub cause_basis: RuleBasis,
     /// A few words that tell its error from others.
     pub error: Option<String>,
     pub recovery_attempts: i32,
@@ -105,11 +101,15 @@ impl SagaMessage {
     /// Whether it is known never to take effect. A built-in rule only guesses that, and a job must
     /// not pay on a guess.
     pub fn is_abandoned(&self) -> bool {
-        self.state == SagaMessageState::GivenUp || (self.is_rejected() && self.is_cause_confirmed)
+        self.state == SagaMessageState::GivenUp || (self.is_rejected() && self.is_cause_confirmed())
     }
 
     pub fn is_presumed_rejected(&self) -> bool {
-        self.is_rejected() && !self.is_cause_confirmed
+        self.is_rejected() && !self.is_cause_confirmed()
+    }
+
+    fn is_cause_confirmed(&self) -> bool {
+        self.cause_basis == RuleBasis::Configured
     }
 
     fn is_rejected(&self) -> bool {
@@ -152,8 +152,14 @@ impl SagaMessage {
             (_, Some(ErrorCause::NeedsAFix)) => format!("fails with {error}"),
             (SagaMessageState::Queued, _) => "is still in its queue".to_owned(),
             (SagaMessageState::WillBeRetried, _) => "will be retried".to_owned(),
-            (_, Some(ErrorCause::Rejected)) if self.is_cause_confirmed => "was rejected".to_owned(),
-            (_, Some(ErrorCause::Rejected)) => "seems to have been rejected".to_owned(),
+            (_, Some(ErrorCause::Rejected)) => match self.cause_basis {
+                RuleBasis::Configured => "was rejected",
+                RuleBasis::Signature => {
+                    "seems to have been rejected, but its rule has no `error_contains`"
+                }
+                RuleBasis::BuiltIn => "seems to have been rejected",
+            }
+            .to_owned(),
             (_, Some(ErrorCause::CheckFirst)) => "may have taken effect".to_owned(),
             (SagaMessageState::Undecided, _) => format!("failed with {error}"),
             (SagaMessageState::GivenUpByService, _) => {
@@ -171,6 +177,8 @@ pub struct SagaActivity {
     pub ticks: Vec<SagaMessage>,
     /// When changes let one of its messages run.
     pub release_times: Vec<Instant>,
+    /// The last of those times, apart from a refused repair's release of a message that still waits.
+    pub last_release: Option<Instant>,
     /// How many events its own streams have. An event stays after its message is published.
     pub event_count: i64,
     /// Why `messages` may be incomplete, as a clause.
@@ -189,7 +197,7 @@ impl SagaActivity {
     #[must_use]
     pub fn with_causes_confirmed(mut self) -> Self {
         for message in &mut self.messages {
-            message.is_cause_confirmed = true;
+            message.cause_basis = RuleBasis::Configured;
         }
         self
     }
@@ -214,12 +222,12 @@ impl SagaActivity {
         definition: &SagaDefinition,
         now: Instant,
     ) -> Option<String> {
-        let period = definition.quiet_period.unwrap_or(ASSUMED_QUIET_PERIOD);
+        let period = definition.quiet_period;
         let recoveries = self
             .messages
             .iter()
             .filter_map(|message| message.recovered_at);
-        let latest = recoveries.chain(self.release_times.iter().copied()).max()?;
+        let latest = recoveries.chain(self.last_release).max()?;
 
         (latest.saturating_add(period) > now).then(|| {
             format!(

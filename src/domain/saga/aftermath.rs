@@ -74,7 +74,7 @@ impl ConfirmedCompensation {
     pub fn find_late_effect(&self, reply: &ParticipantAnswer) -> Option<LateEffect> {
         let step = &reply.probe;
         let currency = &self.currency;
-        let was_known = reply.is_irreversible && self.steps_done_before.contains(step);
+        let was_known = reply.is_irreversible() && self.steps_done_before.contains(step);
         if reply.answer.is_done() && !was_known {
             return Some(self.late_effect(&format!("the step {step} has taken effect since")));
         }

@@ -41,8 +41,16 @@ pub struct SagaProbe {
     pub call: SagaCall,
     /// The names of the values that a repair doesn't depend on.
     pub ignored: Vec<Glob>,
-    /// Whether a compensation can't undo the step.
-    pub is_irreversible: bool,
+    pub reversibility: Reversibility,
+}
+
+/// What the configuration says about whether a compensation can undo a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reversibility {
+    Reversible,
+    Irreversible,
+    /// Only a `captured` sum then shows a job that the step is a payment, and not a shipment.
+    Unstated,
 }
 
 /// The reason why a saga's id cannot be passed to a command.

@@ -44,6 +44,7 @@ impl SagaDefinition {
             inconclusive: states(&INCONCLUSIVE_STATES),
             no_progress_limit: Some(NO_PROGRESS_LIMIT),
             messages: Some(SagaMessageMatch::Items),
+            quiet_period: super::DEFAULT_QUIET_PERIOD,
             ..Self::default()
         }
     }

@@ -29,6 +29,8 @@ use crate::base::json_path::WhereClause;
 
 pub use self::row::{Saga, SagaQueryRow};
 
+pub const DEFAULT_QUIET_PERIOD: Duration = Duration::from_secs(3600);
+
 /// The kind and id of a saga.
 pub type SagaKey = (String, String);
 
@@ -41,7 +43,7 @@ pub struct SagaDefinition {
     pub query: String,
     /// The timeout of each query. `None` uses the general statement timeout.
     pub timeout: Option<Duration>,
-    /// The states in which a job may repair a saga. If it is empty, any unlisted state is one.
+    /// The states in which a job may repair a saga.
     pub running: Vec<String>,
     /// The states in which a saga has ended.
     pub terminal: Vec<String>,
@@ -72,8 +74,8 @@ pub struct SagaDefinition {
     /// How long a saga is left alone after its deadline, and how long a repair may take to show its
     /// effect.
     pub settle_time: Duration,
-    /// How long a saga must have been quiet before a job compensates it.
-    pub quiet_period: Option<Duration>,
+    /// How long a saga must have been quiet before a job compensates it. Zero turns that off.
+    pub quiet_period: Duration,
     /// The call that undoes a saga.
     pub compensate: Option<SagaCall>,
     /// The call that finishes a saga successfully.
@@ -211,10 +213,17 @@ impl SagaDefinition {
         self.compensate.is_some() && policies.any(|policy| policy != RepairPolicy::Human)
     }
 
-    /// Whether its configuration has names of states, which a deploy could change.
-    pub fn names_states(&self) -> bool {
-        let has_lists = !self.terminal.is_empty() || !self.compensating.is_empty();
-        has_lists && !self.is_library_saga()
+    /// Whether it names states, but not the running ones. A job would then take a state that a deploy
+    /// has added or renamed for an unfinished one.
+    pub fn lacks_running_states(&self) -> bool {
+        let lists = [
+            &self.terminal,
+            &self.compensating,
+            &self.compensation_failed,
+            &self.dead_end,
+        ];
+        let names_states = lists.iter().any(|states| !states.is_empty());
+        names_states && self.running.is_empty() && !self.is_library_saga()
     }
 
     /// Says which state a saga is in if `running` is set and no list has that state. A deploy may
@@ -270,7 +279,7 @@ pub(super) fn checkout_definition() -> SagaDefinition {
         name: "checkout".to_owned(),
         query: String::new(),
         timeout: None,
-        running: Vec::new(),
+        running: states(&["PAID"]),
         terminal: states(&["COMPLETED", "FAILED"]),
         succeeded: states(&["COMPLETED"]),
         inconclusive: Vec::new(),
@@ -285,7 +294,7 @@ pub(super) fn checkout_definition() -> SagaDefinition {
         probes: Vec::new(),
         repair: None,
         settle_time: Duration::ZERO,
-        quiet_period: None,
+        quiet_period: Duration::ZERO,
         compensate: None,
         complete: None,
     }

@@ -67,7 +67,8 @@ impl Saga {
         saga.terminal = saga.take_parsed(&mut row, "terminal", parse_flag);
         saga.amount = saga.take_parsed(&mut row, "amount", parse_amount);
 
-        saga.other_columns = row;
+        // A map keeps its memory when its entries are removed, and a scan may keep every saga.
+        saga.other_columns = row.into_iter().collect();
         Some(saga)
     }
 

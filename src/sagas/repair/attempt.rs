@@ -140,7 +140,8 @@ impl RepairSession<'_> {
 
         result.before = task.probe(context, prober).await?;
         self.check_answers(&result.before)?;
-        self.check_quiet(context, attempt, &result.before).await?;
+        let activity = self.check_quiet(context, attempt, &result.before).await?;
+        task.check_releases(&activity, history.read_at)?;
         let pending = hold::find_pending(context, task).await?;
         self.check_announced()?;
 

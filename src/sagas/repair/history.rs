@@ -101,6 +101,29 @@ impl RepairHistory {
         context.store.read(read).await
     }
 
+    /// Leaves out the role's own plans that wait for approval although no rule asks for it any more,
+    /// as after a freeze. The task then gets a new plan, whose success cancels them.
+    pub async fn ignore_outdated_requests(
+        &mut self,
+        context: &mut Context<'_>,
+        task: &RepairTask<'_>,
+    ) -> Result<()> {
+        let mut current = Vec::new();
+        for plan in std::mem::take(&mut self.open_operations) {
+            let is_request =
+                plan.is_own && plan.awaits && !plan.has_begun && plan.action == task.action();
+            if !is_request
+                || task
+                    .needs_approval(context, plan.options.holds.len())
+                    .await?
+            {
+                current.push(plan);
+            }
+        }
+        self.open_operations = current;
+        Ok(())
+    }
+
     pub(super) fn operation(&self, id: Uuid) -> Option<&RepairOperation> {
         let mut operations = self.open_operations.iter();
         operations.find(|operation| operation.id == id)

@@ -46,6 +46,9 @@ use crate::store::operator::repairs::RepairRefusal;
 use crate::store::postgres::named_lock::LockAttempt;
 use crate::store::{AuditedTx, CommitMode, OperationSpec, UnfinishedWork};
 
+/// The code of a job's repair whose plan waits for an approver.
+pub const AWAITING_APPROVAL: &str = "awaiting-approval";
+
 pub struct RepairReport {
     pub operation_id: Uuid,
     /// `None` if the repair was not started.
@@ -126,7 +129,7 @@ pub async fn run(
         }
         let approve = command!("operation approve {id}");
         let why = format!("the policy requires approval; ask an approver to run {approve}");
-        let mut report = refuse(RepairRefusal::new("awaiting-approval", why));
+        let mut report = refuse(RepairRefusal::new(AWAITING_APPROVAL, why));
         report.is_open = true;
         return Ok(report);
     }

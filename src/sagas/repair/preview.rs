@@ -25,9 +25,9 @@ use crate::flags::reason::ActionReason;
 use crate::invocation::suggest::command;
 use crate::sagas::activity;
 use crate::sagas::probe::Prober;
+use crate::sagas::quiet::{SERVICE_IS_DOWN, find_working_since};
 use crate::session::context::Context;
 use crate::store::OperationSpec;
-use crate::store::operator::approvals;
 
 /// Long enough for a value that counts seconds to change between two readings of the probes.
 const READING_INTERVAL: Duration = Duration::from_secs(1);
@@ -74,15 +74,7 @@ pub async fn preview(
         .operation_to_continue(task, preview.facts.as_ref())
         .is_none()
     {
-        let environment = context.settings.environment_name();
-        let hold_count = preview.holds.len();
-        preview.needs_approval = context
-            .store
-            .read(async |tx| {
-                let environment = environment.as_deref();
-                approvals::is_required_for_repair(tx, task.action(), environment, hold_count).await
-            })
-            .await?;
+        preview.needs_approval = task.needs_approval(context, preview.holds.len()).await?;
     }
     Ok(preview)
 }
@@ -104,7 +96,8 @@ pub async fn plan_for_job(
     reason: &ActionReason,
     prober: &mut Prober,
 ) -> Result<OperationSpec> {
-    let history = RepairHistory::fetch(context, task.definition, &task.saga.saga_id).await?;
+    let mut history = RepairHistory::fetch(context, task.definition, &task.saga.saga_id).await?;
+    history.ignore_outdated_requests(context, task).await?;
     let mut preview = preview_from_answers(context, task, &history, found.answers, prober).await?;
     if let Some(facts) = &mut preview.facts {
         facts.probed_at = found.probed_at.or(facts.probed_at);
@@ -150,14 +143,10 @@ async fn preview_from_answers(
     let mut facts = RepairFacts::new(task.saga, answers);
     facts.probed_at = Some(history.read_at);
     match find_holds(context, task, history, answers).await {
-        Ok(holds) => {
-            let mut activity = SagaActivity::default();
-            if task.repair == SagaRepair::Compensate {
-                activity = activity::fetch_one(context, task.definition, task.saga).await?;
-                activity::abbreviate(context, activity.unfinished());
-                if activity.doubt.is_none() {
-                    facts.requeue_count = Some(activity.release_times.len());
-                }
+        Ok((holds, activity)) => {
+            activity::abbreviate(context, activity.unfinished());
+            if task.repair == SagaRepair::Compensate && activity.doubt.is_none() {
+                facts.requeue_count = Some(activity.release_times.len());
             }
 
             preview.description = describe_effect(task, history, &holds, &activity, answers);
@@ -181,6 +170,12 @@ async fn preview_from_answers(
             }
             let unheld = UnheldMessages::find(context, task, &preview.holds).await?;
             facts.warnings.extend(unheld.warning());
+            // A job waits for the service, but a person may decide without it.
+            if matches!(task.initiator, RepairInitiator::Person { .. })
+                && find_working_since(context).await?.is_none()
+            {
+                facts.warnings.push(as_sentence(SERVICE_IS_DOWN));
+            }
             if holds.lacks_record {
                 facts.warnings.push(format!(
                     "Someone whose configuration lacks this saga could release its messages, unless \
@@ -201,18 +196,25 @@ async fn preview_from_answers(
     Ok(preview)
 }
 
-/// Finds the messages that the repair would hold, unless it would be refused.
+/// Finds the messages that the repair would hold, and what the others are doing, unless it would be
+/// refused.
 async fn find_holds(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
     history: &RepairHistory,
     answers: &[ParticipantAnswer],
-) -> Result<PendingSagaMessages, RepairStop> {
+) -> Result<(PendingSagaMessages, SagaActivity), RepairStop> {
     task.call()?;
     history.check_effect(task)?;
     task.check_answers(answers)?;
 
-    hold::find_pending(context, task).await
+    let holds = hold::find_pending(context, task).await?;
+    let activity = match task.repair {
+        SagaRepair::Compensate => activity::fetch_one(context, task.definition, task.saga).await?,
+        SagaRepair::Complete => SagaActivity::default(),
+    };
+    task.check_releases(&activity, history.read_at)?;
+    Ok((holds, activity))
 }
 
 /// Finds what may change the decision to make a repair, the most serious first.

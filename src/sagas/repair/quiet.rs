@@ -16,21 +16,28 @@ use crate::store::operator::repairs::RepairAttempt;
 const NOT_QUIET: &str = "not-quiet";
 
 impl RepairSession<'_> {
+    /// Returns what the saga's messages are doing, if the repair depends on that.
     pub(super) async fn check_quiet(
         &self,
         context: &mut Context<'_>,
         attempt: RepairAttempt<'_>,
         answers: &[ParticipantAnswer],
-    ) -> Result<(), RepairStop> {
+    ) -> Result<SagaActivity, RepairStop> {
         let task = self.task;
+        if matches!(task.initiator, RepairInitiator::Job { .. })
+            && quiet::find_working_since(context).await?.is_none()
+        {
+            return Err(RepairStop::refused(NOT_QUIET, quiet::SERVICE_IS_DOWN));
+        }
         if task.repair != SagaRepair::Compensate {
-            return Ok(());
+            return Ok(SagaActivity::default());
         }
 
         let saga_id = &task.saga.saga_id;
         let activity = activity::fetch_one(context, task.definition, task.saga).await?;
         let RepairInitiator::Job { is_attended, .. } = task.initiator else {
-            return self.check_planned_messages(&activity);
+            self.check_planned_messages(&activity)?;
+            return Ok(activity);
         };
 
         let status = task.definition.status(task.saga);
@@ -49,14 +56,14 @@ impl RepairSession<'_> {
             .previous
             .is_some_and(|previous| previous.was_interrupted_before_any_effect());
         if is_attended || is_resumed {
-            return Ok(());
+            return Ok(activity);
         }
 
         let history = QuietHistory::fetch(context, task.definition, vec![saga_id.clone()]).await?;
         let digest = activity.digest_with(task.saga, answers);
         match history.and_then(|history| history.describe_wait(saga_id, &digest)) {
             Some(why) => Err(RepairStop::refused(NOT_QUIET, why)),
-            None => Ok(()),
+            None => Ok(activity),
         }
     }
 

@@ -60,7 +60,7 @@ pub struct RepairOptions {
     pub confirms: Option<Uuid>,
     /// The messages that an approval allows it to hold.
     #[serde(default)]
-    holds: Vec<Uuid>,
+    pub(super) holds: Vec<Uuid>,
 }
 
 impl RepairOptions {

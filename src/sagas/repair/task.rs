@@ -5,9 +5,11 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
+use crate::base::instant::Instant;
 use crate::base::sentences::list_in_prose;
 use crate::domain::change::ChangeAction;
 use crate::domain::invariant::RepairPolicy;
+use crate::domain::saga::activity::SagaActivity;
 use crate::domain::saga::call::{ProbeAnswer, SagaCall, SagaCallee};
 use crate::domain::saga::money::MoneyTotals;
 use crate::domain::saga::repair::{
@@ -17,6 +19,8 @@ use crate::domain::saga::repair::{
 use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::sagas::probe::{Prober, Silence};
 use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::operator::approvals;
 use crate::store::operator::repairs::RepairRefusal;
 
 const AGAIN_FLAG: &str = "--again";
@@ -68,6 +72,25 @@ impl RepairTask<'_> {
             RepairInitiator::Job { .. } => ChangeAction::Reconcile,
             RepairInitiator::Person { .. } => self.repair.action(),
         }
+    }
+
+    /// Predicts whether a new plan, which holds this many messages, would need approval.
+    pub async fn needs_approval(
+        &self,
+        context: &mut Context<'_>,
+        hold_count: usize,
+    ) -> crate::error::Result<bool> {
+        let effect = match self.repair {
+            SagaRepair::Compensate => ChangeAction::Compensate,
+            // A job's policy stands in for the approval that a person's completion needs.
+            SagaRepair::Complete => self.action(),
+        };
+        let environments = context.settings.environment_names();
+        let read = async |tx: &mut ReadTx<'_>| {
+            let actions = [self.action(), effect];
+            approvals::is_required_for_repair(tx, actions, &environments, hold_count).await
+        };
+        context.store.read(read).await
     }
 
     /// The saga's facts with these answers of its participants.
@@ -159,6 +182,32 @@ impl RepairTask<'_> {
             Some(RepairProposal::Wait(reason) | RepairProposal::Human(reason)) => {
                 Err(RepairRefusal::new("not-proved", reason))
             }
+        }
+    }
+
+    /// Refuses a compensation soon after one of the saga's messages was released, because that may
+    /// be the service's own refund. A job that nobody attends has waited for the quiet period.
+    pub(super) fn check_releases(
+        &self,
+        activity: &SagaActivity,
+        now: Instant,
+    ) -> Result<(), RepairRefusal> {
+        let has_waited = matches!(
+            self.initiator,
+            RepairInitiator::Job {
+                is_attended: false,
+                ..
+            }
+        );
+        match activity.describe_recent_release(self.definition, now) {
+            Some(release) if !has_waited && !self.is_repeat() => Err(RepairRefusal::new(
+                "compensating",
+                format!(
+                    "{release}, so the service may still finish or refund it. Check with the \
+                     receiver before you override this with {AGAIN_FLAG}"
+                ),
+            )),
+            _ => Ok(()),
         }
     }
 

@@ -97,6 +97,7 @@ impl Launch {
             argv,
             clock_is_fixed: self.clock.is_fixed,
             prompted_reason: OnceCell::new(),
+            session_facts: None,
             route: ChangeRoute::Direct,
         };
 

@@ -116,8 +116,8 @@ pub(super) struct ProfileFile {
     /// The environment's name, which alerts show and approval rules can refer to.
     pub environment: Option<String>,
     /// Whether this is production. Changes then ask for the name of the database, payload views are
-    /// recorded, and the approval rules for `production` apply instead of those for its own name.
-    /// By default, only the environments `production`, `prod`, `prd` and `live` are.
+    /// recorded, and the approval rules for `production` apply besides those for its own name. By
+    /// default, an environment is if its first word is `production`, `prod`, `prd` or `live`.
     pub production: Option<bool>,
     /// Whether to accept that row-level security hides rows, as `--partial-view` does.
     pub partial_view: Option<bool>,
@@ -173,18 +173,24 @@ pub(super) fn deserialize_from_str<'de, D: Deserializer<'de>, T: FromStr<Err: Di
 pub(super) fn deserialize_duration<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> std::result::Result<Option<Duration>, D::Error> {
+    let duration = deserialize_duration_or_zero(deserializer)?;
+    if duration == Some(Duration::ZERO) {
+        return Err(serde::de::Error::custom(
+            "the duration must be longer than zero",
+        ));
+    }
+    Ok(duration)
+}
+
+pub(super) fn deserialize_duration_or_zero<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> std::result::Result<Option<Duration>, D::Error> {
     let text = String::deserialize(deserializer)?;
     let duration = humantime::parse_duration(&text).map_err(|cause| {
         serde::de::Error::custom(format!(
             "invalid duration ({cause}); use a value such as 30s or 2m"
         ))
     })?;
-
-    if duration.is_zero() {
-        return Err(serde::de::Error::custom(
-            "the duration must be longer than zero",
-        ));
-    }
     Ok(Some(duration))
 }
 

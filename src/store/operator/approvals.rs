@@ -15,6 +15,7 @@ use crate::domain::operation::ApprovalDecision;
 use crate::domain::recorded::{Recorded, StoredName};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
+use crate::store::column;
 use crate::store::operator::bulk::STOP;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::failure::lacks_privilege;
@@ -29,16 +30,12 @@ queries! {
         FROM whizbang_operator.policy AS p
         ORDER BY p.action = 'any', p.action, p.environment"];
 
-    // Whether a change of this size needs approval.
+    // Whether any of a change's effects needs approval, as `plan_needs_approval` in our schema
+    // decides it.
     NEEDS_APPROVAL = ["
-        SELECT whizbang_operator.needs_approval($action, $environment, $item_count) AS needed"];
-
-    // Whether a repair needs approval, as `plan_needs_approval` in our schema decides it.
-    REPAIR_NEEDS_APPROVAL = ["
-        SELECT whizbang_operator.needs_approval($action, $environment, 1) OR EXISTS (
-            SELECT FROM unnest('{promote,park,hold}'::text[]) AS hold (action)
-            WHERE whizbang_operator.needs_approval(hold.action, $environment, $hold_count)
-        ) AS needed"];
+        SELECT bool_or(whizbang_operator.needs_approval(effect.action, environment, effect.items))
+        FROM unnest($actions::text[], $item_counts::bigint[]) AS effect (action, items),
+             unnest($environments::text[] || '{any}') AS environment"];
 
     // Adds or replaces an approval rule.
     SET_RULE = ["
@@ -119,7 +116,7 @@ pub async fn list_rules(tx: &mut ReadTx<'_>) -> Result<Vec<ApprovalRule>> {
 pub async fn find_limit(
     tx: &mut ReadTx<'_>,
     action: ChangeAction,
-    environment: Option<&str>,
+    environments: &[String],
 ) -> Result<Option<i64>> {
     if !tx.capabilities().has_approvals {
         return Ok(None);
@@ -127,15 +124,10 @@ pub async fn find_limit(
 
     let applies = |rule: &ApprovalRule| {
         (rule.action.is(action) || rule.action.is(RuleAction::Any))
-            && [environment, Some("any")].contains(&Some(&rule.environment))
+            && (rule.environment == "any" || environments.contains(&rule.environment))
     };
     let rules = list_rules(tx).await?.into_iter().filter(applies);
     Ok(rules.map(|rule| rule.over_items).min())
-}
-
-#[derive(FromRow)]
-struct ApprovalNeeded {
-    needed: bool,
 }
 
 /// Predicts whether a plan of `item_count` items would need approval.
@@ -144,36 +136,50 @@ pub async fn is_required(
     spec: &OperationSpec,
     item_count: u64,
 ) -> Result<bool> {
-    tx.capabilities().require_approvals()?;
-    let query = statement(NEEDS_APPROVAL)
-        .param("action", spec.action.name())
-        .param("environment", spec.actor.environment.clone())
-        .param("item_count", item_count.cast_signed());
-    let row: ApprovalNeeded = tx.fetch_one("read the policy", query).await?;
-    Ok(row.needed)
+    let mut effects = vec![(spec.action, item_count)];
+    if spec.action == ChangeAction::Import && spec.parameters["as_they_were"] == true {
+        effects.push((ChangeAction::Replay, item_count));
+    }
+    covers_any(tx, &effects, &spec.actor.environments).await
 }
 
 /// Predicts whether the plan of a repair that holds `hold_count` messages would need approval.
+/// `actions` are that of its operation and that of its effect.
 pub async fn is_required_for_repair(
     tx: &mut ReadTx<'_>,
-    action: ChangeAction,
-    environment: Option<&str>,
+    actions: [ChangeAction; 2],
+    environments: &[String],
     hold_count: usize,
 ) -> Result<bool> {
-    tx.capabilities().require_approvals()?;
+    let mut effects = Vec::from(actions.map(|action| (action, 1)));
     // An older schema decides about each hold separately.
-    let hold_count = if tx.capabilities().has_operation_lifecycle {
-        i64::try_from(hold_count).unwrap_or(i64::MAX)
-    } else {
-        0
-    };
+    if tx.capabilities().has_operation_lifecycle {
+        let holds = [
+            ChangeAction::Promote,
+            ChangeAction::Park,
+            ChangeAction::Hold,
+        ];
+        effects.extend(holds.map(|hold| (hold, hold_count as u64)));
+    }
+    covers_any(tx, &effects, environments).await
+}
 
-    let query = statement(REPAIR_NEEDS_APPROVAL)
-        .param("action", action.name())
-        .param("environment", environment.map(str::to_owned))
-        .param("hold_count", hold_count);
-    let row: ApprovalNeeded = tx.fetch_one("read the policy", query).await?;
-    Ok(row.needed)
+/// Whether a rule covers one of these actions with its number of items.
+async fn covers_any(
+    tx: &mut ReadTx<'_>,
+    effects: &[(ChangeAction, u64)],
+    environments: &[String],
+) -> Result<bool> {
+    tx.capabilities().require_approvals()?;
+    let query = statement(NEEDS_APPROVAL)
+        .param("actions", column(effects, |(action, _)| action.name()))
+        .param(
+            "item_counts",
+            column(effects, |(_, count)| count.cast_signed()),
+        )
+        .param("environments", environments.to_vec());
+    let (is_covered,) = tx.fetch_one("read the policy", query).await?;
+    Ok(is_covered)
 }
 
 /// Adds a rule, replacing any for the same action and environment.

@@ -4,7 +4,7 @@
 //! has its own write path, limited to these tables. Resolving a finding is an ordinary audited
 //! change.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 use sqlx::FromRow;
@@ -82,12 +82,21 @@ pub struct InvariantCheck<'c> {
     pub violations: &'c [Violation],
     /// Whether `violations` is the full list.
     pub is_complete: bool,
-    /// The keys that were checked, if not all were. The findings of others stay as they are.
-    pub only_keys: Option<&'c [String]>,
+    pub coverage: CheckCoverage<'c>,
     /// The time of the query's snapshot.
     pub checked_at: Instant,
     /// Why the verdict is unknown.
     pub error: Option<&'c str>,
+}
+
+/// The keys that a check has looked at. The findings of others stay as they are.
+#[derive(Clone, Copy, Debug)]
+pub enum CheckCoverage<'c> {
+    All,
+    /// Those whose turn it was.
+    Due(&'c [String]),
+    /// Those that were just repaired, which says nothing about the invariant as a whole.
+    Repaired(&'c [String]),
 }
 
 /// A finding after a check.
@@ -169,12 +178,18 @@ async fn record(
             i64::try_from(violations.len()).unwrap_or(i64::MAX),
         )
         .param("error", check.error.map(str::to_owned));
-    tx.fetch_raw("record the check", record_run).await?;
+    if !matches!(check.coverage, CheckCoverage::Repaired(_)) {
+        tx.fetch_raw("record the check", record_run).await?;
+    }
 
     if check.verdict == InvariantVerdict::Unknown {
         return Ok(Vec::new());
     }
 
+    let only_keys = match check.coverage {
+        CheckCoverage::All => None,
+        CheckCoverage::Due(keys) | CheckCoverage::Repaired(keys) => Some(keys.to_vec()),
+    };
     let record = statement(RECORD_FINDINGS)
         .param("service", service.to_owned())
         .param("invariant", invariant.name.clone())
@@ -183,7 +198,7 @@ async fn record(
         .param("repair", invariant.repair.name())
         .param("checked_at", check.checked_at)
         .param("is_complete", check.is_complete)
-        .param("only_keys", check.only_keys.map(<[String]>::to_vec))
+        .param("only_keys", only_keys)
         .param("new_ids", column(violations, |_| Uuid::now_v7()))
         .param(
             "keys",
@@ -195,7 +210,7 @@ async fn record(
         )
         .param(
             "details",
-            column(violations, |violation| Json(violation.details.clone())),
+            column(violations, |violation| violation.details.to_string()),
         )
         .param("digests", column(violations, Violation::digest));
     tx.fetch_all("record the findings", record).await
@@ -433,11 +448,9 @@ pub fn without_resolved(
     mut violations: Vec<Violation>,
     recorded: &[RecordedFinding],
 ) -> Vec<Violation> {
-    violations.retain(|violation| {
-        !recorded
-            .iter()
-            .any(|finding| finding.key == violation.key && finding.state == "resolved")
-    });
+    let resolved = recorded.iter().filter(|it| it.state == "resolved");
+    let resolved = BTreeSet::from_iter(resolved.map(|finding| &finding.key));
+    violations.retain(|violation| !resolved.contains(&violation.key));
     violations
 }
 
@@ -447,16 +460,18 @@ pub async fn without_resolved_earlier(
     invariant: &str,
     mut violations: Vec<Violation>,
 ) -> Result<Vec<Violation>> {
-    let services = [tx.capabilities().service.clone()];
-    let keys = column(&violations, |violation| violation.key.clone());
-    let mut findings = look_up(tx, &services, &[], &keys).await?;
-    findings.retain(|finding| finding.invariant == invariant && finding.state == "resolved");
+    let filter = FindingFilter {
+        services: vec![tx.capabilities().service.clone()],
+        invariants: vec![invariant.to_owned()],
+        states: vec!["resolved".to_owned()],
+        ..FindingFilter::default()
+    };
+    let resolved = list(tx, &filter, TimeOrder::Oldest, None, i64::MAX).await?;
+    let digests = BTreeMap::from_iter(resolved.into_iter().map(|it| (it.key, it.digest)));
 
     violations.retain(|violation| {
-        let is_same = |finding: &InvariantFinding| {
-            finding.key == violation.key && finding.digest == violation.digest()
-        };
-        !findings.iter().any(is_same)
+        let resolved_digest = digests.get(&violation.key);
+        resolved_digest.is_none_or(|digest| *digest != violation.digest())
     });
     Ok(violations)
 }

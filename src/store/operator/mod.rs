@@ -22,6 +22,7 @@ mod notifications;
 pub mod operations;
 pub mod outcomes;
 pub mod probed_sagas;
+pub mod production;
 pub mod quiet_sagas;
 pub mod repairs;
 pub mod requests;

@@ -82,12 +82,15 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, spec: &OperationSpec
         .param("host", spec.actor.host.clone())
         .param("reason", spec.reason.clone())
         .param("ticket", spec.ticket.clone())
-        .param("selection", Json(spec.selection.clone()))
+        .param(
+            "selection",
+            Json(spec.actor.add_second_environment(&spec.selection)),
+        )
         .param("parameters", Json(spec.parameters.clone()))
         .param("argv", spec.argv.clone())
         .param("tool_version", env!("CARGO_PKG_VERSION"))
         .param("era", era)
-        .param("environment", spec.actor.environment.clone());
+        .param("environment", spec.actor.environment());
 
     tx.execute("start recording the change", start)
         .await

@@ -32,8 +32,12 @@ queries! {
         UPDATE whizbang_operator.findings AS f SET quiet_digest = NULL, quiet_since = NULL
         WHERE f.service = $service AND f.saga = $saga AND f.state = 'open' AND f.quiet_digest IS NOT NULL"];
 
+    SERVER_START = ["SELECT pg_postmaster_start_time()"];
+
     RELEASES = ["
-        SELECT i.message_id, i.stream_id, coalesce(o.settled_at, now()) AS at
+        SELECT i.message_id, i.stream_id, coalesce(o.settled_at, now()) AS at,
+               EXISTS (SELECT FROM whizbang_operator.operations AS parent
+                       WHERE parent.operation_id = o.parent_id AND is_repair(parent)) AS is_by_repair
         FROM whizbang_operator.items AS i
         JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
         WHERE (i.message_id = ANY ($messages) OR i.stream_id = ANY ($streams))
@@ -57,6 +61,12 @@ pub async fn fetch(tx: &mut ReadTx<'_>, saga: &str, ids: Vec<String>) -> Result<
         .param("saga", saga.to_owned())
         .param("saga_ids", ids);
     tx.fetch_all("look up the quiet sagas", query).await
+}
+
+pub async fn fetch_server_start(tx: &mut ReadTx<'_>) -> Result<Instant> {
+    let query = statement(SERVER_START);
+    let (started_at,) = tx.fetch_one("read when the server started", query).await?;
+    Ok(started_at)
 }
 
 /// What a run has seen of a saga.
@@ -109,6 +119,8 @@ pub struct MessageRelease {
     pub message_id: Option<Uuid>,
     pub stream_id: Option<Uuid>,
     pub at: Instant,
+    /// Whether a refused repair has only ended its own hold.
+    pub is_by_repair: bool,
 }
 
 /// Finds the releases of these messages, and of any message of these streams. It finds none if this

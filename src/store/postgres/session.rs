@@ -447,7 +447,7 @@ impl Store {
     ///
     /// That is safe because our sessions hold nothing between transactions. Only the same server is
     /// tried, since the user may have approved a preview from it.
-    async fn probe_or_reconnect(
+    pub(in crate::store) async fn probe_or_reconnect(
         &mut self,
         begin: &str,
         schema: Option<&str>,
@@ -557,6 +557,7 @@ pub(in crate::store) async fn probe_schema(
         .map_err(|error| convert_error(error_context, error))?;
     capabilities.is_standby = start.standby;
     capabilities.session_role = start.role;
+    capabilities.marked_services = start.marked_services.map(|json| json.0);
 
     let now = Instant::from_unix_micros(start.now);
     let backend = Backend {
@@ -619,4 +620,5 @@ struct TransactionStart {
     pid: i32,
     standby: bool,
     role: String,
+    marked_services: Option<sqlx::types::Json<Vec<String>>>,
 }

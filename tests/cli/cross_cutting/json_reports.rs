@@ -129,6 +129,7 @@ const ARGUMENTS: &[(&str, &str)] = &[
     ("operation reject", "AWAITS --reason r --dry-run"),
     ("policy show", ""),
     ("policy set", "hold --over 1000 CHANGE"),
+    ("policy reset-production", "CHANGE"),
     ("dlq give-up", "HELD CHANGE"),
     (
         "dlq edit",
@@ -359,7 +360,10 @@ fn check_command(db: &TestDatabase, command: &str, arguments: &[&str]) -> Vec<St
 
     let run = |flags: &[&str]| {
         let mut program = Whizbang::new(db);
-        if ["migrate run", "policy set"].contains(&command) {
+        if command == "policy reset-production" {
+            db.psql("INSERT INTO whizbang_operator.production_services VALUES ('orders_svc')");
+        }
+        if ["migrate run", "policy set", "policy reset-production"].contains(&command) {
             program = program.by_owner();
         }
         program

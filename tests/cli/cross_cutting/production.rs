@@ -2,11 +2,11 @@
 
 use uuid::Uuid;
 
-use crate::support::command::Whizbang;
+use crate::support::change::change;
+use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
-use crate::support::screens::Screens;
 
 async fn database_with_a_row() -> (TestDatabase, String) {
     let db = TestDatabase::new(Era::C).await;
@@ -121,46 +121,78 @@ async fn a_password_is_never_shown() {
     assert_eq!(records_with_password, 0);
 }
 
+/// Runs `line` on a profile with these keys, with a reason and `--yes`.
+fn change_in(db: &TestDatabase, keys: &str, line: &str) -> Output {
+    let config = format!("[profile.p]\nurl = '{}'\n{keys}", db.operator_url());
+    let program = change(db, line).without_env("WHIZBANG_DATABASE_URL");
+    program.config(&config).args(["--profile", "p"]).run()
+}
+
+fn set_rule(db: &TestDatabase, action: &str, environment: &str) {
+    let line = format!("policy set {action} --over 0 --environment {environment}");
+    change(db, &line).by_owner().run().expect_status(0);
+}
+
 #[suite::test]
-async fn overriding_a_production_profile_by_variable_is_reported() {
-    let mut screens = Screens::new();
+async fn the_first_operation_of_a_production_profile_marks_the_service() {
     let (db, id) = database_with_a_row().await;
-    let config = |environment: &str| {
-        format!(
-            "default_profile = 'live'\n[profile.live]\nurl = '{}'\nenvironment = '{environment}'\n",
-            db.operator_url()
-        )
-    };
+    set_rule(&db, "unpark", "production");
+    let production = "environment = 'production'";
+    let views = "SELECT count(*) FROM whizbang_operator.operations WHERE action = 'look'";
+    let view = Whizbang::new(&db).args(["message", "show", &id, "--payload"]);
 
-    let park = |program: Whizbang| program.args(["park", &id, "--reason", "r", "--yes"]).run();
-    let overridden = park(Whizbang::new(&db).config(&config("Production"))).expect_status(0);
-    let warning = &overridden.stderr;
-    assert!(
-        warning.contains("WHIZBANG_DATABASE_URL") && warning.contains(db.name()),
-        "{warning}"
-    );
-    screens.add(&overridden);
+    change_in(&db, production, &format!("park {id} --dry-run")).expect_status(0);
+    view.run().expect_status(0);
+    assert_eq!(db.scalar::<i64>(views).await, 0);
 
-    for program in [
-        Whizbang::new(&db).config(&config("staging")),
-        Whizbang::new(&db)
-            .config(&config("production"))
-            .args(["--profile", "live"]),
-        Whizbang::new(&db)
-            .config(&config("production"))
-            .args(["--database-url", &db.operator_url()]),
+    let first = change_in(&db, production, &format!("park {id}")).expect_status(0);
+    first.assert_stderr_contains("now marked as production");
+    let second = change_in(&db, production, &format!("park {id}"));
+    assert!(!second.stderr.contains("marked"), "{}", second.stderr);
+
+    let unpark = format!("unpark {id}");
+    let by_url = change(&db, &unpark).run().expect_status(5);
+    by_url.assert_stderr_contains("production");
+    change_in(&db, "production = false", &unpark).expect_status(5);
+    view.run().expect_status(0);
+    assert_eq!(db.scalar::<i64>(views).await, 1);
+
+    let reset = || change(&db, "policy reset-production");
+    reset().run().expect_status(9);
+    reset().by_owner().run().expect_status(0);
+    reset().by_owner().run().expect_status(6);
+    change(&db, &unpark).run().expect_status(0);
+    let verify = Whizbang::new(&db).args(["audit", "verify"]);
+    verify.run().expect_status(0);
+}
+
+#[suite::test]
+async fn a_production_environment_keeps_its_own_rules() {
+    let (db, id) = database_with_a_row().await;
+    set_rule(&db, "park", "production");
+    let [park, promote] = ["park", "promote"].map(|verb| format!("{verb} {id}"));
+
+    for keys in [
+        "environment = 'pre-prod'",
+        "environment = 'products'",
+        "environment = 'prod-copy'\nproduction = false",
     ] {
-        screens.add_stderr(&park(program));
+        change_in(&db, keys, &park).expect_status(0);
+        change_in(&db, keys, &format!("unpark {id}")).expect_status(0);
     }
+    change_in(&db, "environment = 'Prod-EU'", &park).expect_status(5);
+    // The rules of an audit log that isn't migrated yet know only this column.
+    let recorded = "SELECT environment FROM whizbang_operator.operations ORDER BY started_at DESC";
+    assert_eq!(db.scalar::<String>(recorded).await, "prod-eu");
 
-    let read = Whizbang::new(&db)
-        .config(&config("production"))
-        .args(["overview"])
-        .run()
-        .expect_status(0);
-    assert!(
-        !read.stderr.contains("WHIZBANG_DATABASE_URL"),
-        "a read has no question to miss: {}",
-        read.stderr
-    );
+    set_rule(&db, "promote", "prod-eu");
+    set_rule(&db, "promote", "eu");
+    for keys in [
+        "environment = 'Prod-EU'",
+        "environment = 'eu'\nproduction = true",
+        "environment = 'eu'",
+    ] {
+        change_in(&db, keys, &promote).expect_status(5);
+    }
+    change_in(&db, "environment = 'prod-us'", &promote).expect_status(0);
 }

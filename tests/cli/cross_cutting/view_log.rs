@@ -232,7 +232,7 @@ async fn the_policy_says_where_looks_are_recorded(db: TestDatabase) {
             &["message", "show", &message, "--payload"],
         )
         .run();
-        assert!(!shown.expect_status(0).stderr.contains("warning"));
+        assert!(!shown.expect_status(0).stderr.contains("not recorded"));
         fetch_recorded_views(&db, &[]).len()
     };
 
@@ -288,7 +288,7 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning(db: TestDatabase
         .args(["migrate", "grants", "--read-only", "--role", &role])
         .run();
     db.execute(&grants.expect_status(0).stdout).await;
-    assert!(!look("production", &reader).stderr.contains("warning"));
+    look("production", &reader).assert_stderr_contains("now marked as production");
     assert_eq!(fetch_recorded_views(&db, &[])[0]["database_role"], role);
 
     let read_only = format!(

@@ -49,6 +49,9 @@ async fn each_crontab_line_is_silent_on_a_healthy_service() {
         db.psql(&grants.run().stdout).expect_status(0);
         config = config.replace(&format!("postgresql://{name}@db.example/orders"), &url);
     }
+    // Only the very first operation in production says that it has marked the service.
+    db.execute("INSERT INTO whizbang_operator.production_services VALUES ('orders_svc')")
+        .await;
     let home = tempfile::tempdir().unwrap();
     let config_file = home.path().join("config.toml");
     fs::write(&config_file, config + &sagas).unwrap();

@@ -4,6 +4,7 @@ use uuid::Uuid;
 use whizbang::testing::whizbang_schema::SchemaShape;
 
 use crate::migrate::{migrate, psql};
+use crate::saga::repair::with_job_keys;
 use crate::saga::repair::{
     database_with_checkout, insert_captured_checkout, sql_compensation_config,
 };
@@ -398,8 +399,8 @@ async fn an_operator_can_repair_sagas() {
         .await;
 
     let url = db.operator_url();
-    let config =
-        sql_compensation_config().replace("messages = ", "repair = \"compensate\"\nmessages = ");
+    let config = with_job_keys(&sql_compensation_config())
+        .replace("messages = ", "repair = \"compensate\"\nmessages = ");
     let act = |url: &str, args: &[&str]| {
         let program = Whizbang::new(&db)
             .env("WHIZBANG_DATABASE_URL", url)
@@ -569,4 +570,41 @@ async fn the_grants_revoke_what_a_restore_has_given_to_public() {
     let grants = as_owner(&format!("migrate grants --read-only --role {role}"));
     psql(&db, &grants.stdout).expect_status(0);
     assert_eq!(db.scalar::<Vec<String>>(public_sql).await, as_migrated);
+}
+
+#[suite::test]
+async fn default_privileges_make_nobody_an_approver_or_a_requester() {
+    let db = TestDatabase::empty().await;
+    let (role, _) = db.create_role().await;
+    db.execute(&format!(
+        "ALTER DEFAULT PRIVILEGES GRANT EXECUTE ON FUNCTIONS TO {role}"
+    ))
+    .await;
+    super::run(&db, &["--stand-alone", "--schema", SCHEMA]).expect_status(0);
+    let count_abilities = format!(
+        "SELECT count(*) FROM pg_proc WHERE proname IN ('decide_operation', 'submit_request')
+           AND has_function_privilege('{role}', oid, 'EXECUTE')"
+    );
+    let find_revocation = || {
+        let doctor = Whizbang::new(&db).by_owner().args(["doctor"]).run().stdout;
+        let start = doctor.find("REVOKE ALL ON FUNCTION")?;
+        doctor[start..]
+            .split_inclusive(';')
+            .next()
+            .map(str::to_owned)
+    };
+    assert_eq!(db.scalar::<i64>(&count_abilities).await, 0);
+    assert_eq!(find_revocation(), None);
+
+    // This is what an earlier version has left.
+    db.execute(&format!(
+        "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA whizbang_operator TO {role}"
+    ))
+    .await;
+    db.execute(&find_revocation().unwrap()).await;
+    assert_eq!(db.scalar::<i64>(&count_abilities).await, 0);
+
+    grant(&db, &role, &["--approver"]);
+    assert_eq!(db.scalar::<i64>(&count_abilities).await, 1);
+    assert_eq!(find_revocation(), None);
 }

@@ -4,13 +4,19 @@ use super::guesses::prompt_config;
 use super::posts::Team;
 use super::quiet::{insert_sagas, pass_quiet_period, quiet_config, ship};
 use super::{APPLY, reconcile};
-use crate::saga::repair::REFUND;
+use crate::saga::repair::{REFUND, kill_while_holding_messages};
+use crate::saga::saga_with;
+use crate::support::change::change;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
+pub(super) fn shipped_job(name: &str) -> String {
+    format!("{}/docs/jobs/{name}.toml", env!("CARGO_MANIFEST_DIR"))
+}
+
 fn run_shipped_job(db: &TestDatabase, config: &str, name: &str) -> Output {
-    let job = format!("{}/docs/jobs/{name}.toml", env!("CARGO_MANIFEST_DIR"));
+    let job = shipped_job(name);
     let program = Whizbang::new(db).config(config);
     program.args(["runbook", &job, "-o", "json"]).run()
 }
@@ -45,6 +51,75 @@ async fn no_saga_is_quiet_while_the_service_is_down(db: TestDatabase) {
     pass_quiet_period(&db).await;
     run_job("repair-sagas").expect_status(0);
     assert_eq!(count_refunds(&db).await, 1);
+}
+
+#[suite::test(era(S))]
+async fn a_restart_delays_a_refund_by_at_most_one_run(db: TestDatabase) {
+    insert_sagas::<1>(&db).await;
+    let config = quiet_config();
+    run_shipped_job(&db, &config, "repair-sagas").expect_status(0);
+
+    // The service starts again shortly before the job, night after night.
+    for refund_count in [0, 1] {
+        pass_quiet_period(&db).await;
+        db.execute("UPDATE wh_service_instances SET started_at = now()")
+            .await;
+        run_shipped_job(&db, &config, "repair-sagas").expect_status(0);
+        assert_eq!(count_refunds(&db).await, refund_count);
+    }
+}
+
+#[suite::test(era(S))]
+async fn a_restart_of_the_database_since_the_last_look_delays_a_refund(db: TestDatabase) {
+    insert_sagas::<1>(&db).await;
+    let config = quiet_config().replace("\"1h\"", "\"1000d\"");
+    run_shipped_job(&db, &config, "confirm-repairs").expect_status(0);
+    db.execute(
+        "UPDATE wh_service_instances SET started_at = '2000-01-01';
+         UPDATE whizbang_operator.findings
+         SET quiet_since = '2001-01-01', changed_at = '2001-01-01',
+             probed = probed || '{\"at\": \"2001-01-01T00:00:00Z\"}'",
+    )
+    .await;
+
+    for refund_count in [0, 1] {
+        run_shipped_job(&db, &config, "repair-sagas").expect_status(0);
+        assert_eq!(count_refunds(&db).await, refund_count);
+    }
+}
+
+#[suite::test(era(S))]
+async fn an_interrupted_repair_waits_for_the_service_too(db: TestDatabase) {
+    let [saga] = insert_sagas(&db).await;
+    let saga = saga.to_string();
+    kill_while_holding_messages(&db, &saga, &[]).await;
+    db.execute("DELETE FROM wh_service_instances").await;
+
+    run_shipped_job(&db, &prompt_config(), "repair-sagas").expect_status(6);
+
+    assert_eq!(count_refunds(&db).await, 0);
+    let by_hand = saga_with(&db, &prompt_config(), &["compensate", &saga, "--dry-run"]);
+    assert!((by_hand.stdout + &by_hand.stderr).contains("waiting for the service"));
+}
+
+#[suite::test(era(S))]
+async fn an_approved_plan_of_the_job_waits_for_the_service_too(db: TestDatabase) {
+    insert_sagas::<2>(&db).await;
+    db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('any', 0)")
+        .await;
+    let step =
+        "name = 'r'\nallow = [3]\nrun = ['reconcile', 'checkout', '--apply', '--max-repairs', '1']";
+    let problems = Team::new(&db).run_job("a freeze", &prompt_config(), step);
+    assert!(problems[0]["details"].to_string().contains("An approver"));
+
+    let plan = "SELECT operation_id::text FROM whizbang_operator.approvals";
+    let plan: String = db.scalar(plan).await;
+    let on_plan = |verb| change(&db, &format!("operation {verb} {plan}")).config(&prompt_config());
+    on_plan("approve").by_owner().run().expect_status(0);
+    db.execute("DELETE FROM wh_service_instances").await;
+
+    on_plan("apply").run().expect_status(6);
+    assert_eq!(count_refunds(&db).await, 0);
 }
 
 #[suite::test(era(S))]

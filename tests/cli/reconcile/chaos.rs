@@ -37,7 +37,7 @@ async fn a_reconciler_killed_within_a_statement_leaves_it_to_the_next() {
         "WHERE id = $1::uuid",
         "FROM (SELECT pg_sleep(0.7)) AS slowly WHERE id = $1::uuid",
     );
-    let slow = config(
+    let slow = job_config(
         "settle = \"1ms\"\nrepair = \"compensate\"",
         &format!("sql = \"{sql}\""),
     );
@@ -64,7 +64,7 @@ async fn a_reconciler_killed_within_a_statement_leaves_it_to_the_next() {
 async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
     let (db, _) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
-    let config = config(
+    let config = job_config(
         "settle = \"1s\"\nrepair = \"compensate\"",
         &script(dir.path(), "sleep 20"),
     );

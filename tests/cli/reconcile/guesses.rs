@@ -15,7 +15,7 @@ use crate::support::worker::publish;
 
 /// With this configuration, the first run pays.
 pub(super) fn prompt_config() -> String {
-    quiet_config().replace("quiet_period = \"1h\"\n", "")
+    quiet_config().replace("quiet_period = \"1h\"", "quiet_period = \"0s\"")
 }
 
 /// Makes the probe `shipment` give no answer for these sagas.

@@ -15,10 +15,6 @@ use crate::support::row::Row;
 
 const JOB: &str = "name = 'repair'\nallow = [3]\nrun = ['reconcile', 'checkout', '--apply']";
 
-fn with_running() -> String {
-    prompt_config().replace("terminal = [", "running = ['PAID']\nterminal = [")
-}
-
 fn run(db: &TestDatabase, config: &str, line: &str) -> Output {
     Whizbang::new(db).config(config).args(line.split(' ')).run()
 }
@@ -39,7 +35,7 @@ async fn a_saga_in_an_unlisted_state_is_left_to_a_person(db: TestDatabase) {
     let delivered = insert_captured_checkout(&db, 2, "FULFILLED").await;
     insert_captured_checkout(&db, 3, "FULFILLED").await;
     insert_captured_checkout(&db, 4, "REFUNDING").await;
-    let config = with_running();
+    let config = prompt_config();
 
     let problems = team.run_job("renamed states", &config, JOB);
 
@@ -59,14 +55,14 @@ async fn orders_in_a_renamed_state_neither_delay_a_refund_nor_count_if_unpaid(db
     let cart = insert_captured_checkout(&db, 1, "PAYING").await;
     db.execute(&format!("DELETE FROM captures WHERE checkout = '{cart}'"))
         .await;
-    let problems = team.run_job("a cart", &with_running(), JOB);
+    let problems = team.run_job("a cart", &prompt_config(), JOB);
     assert!(!problems[0].to_string().contains("EUR"));
 
     for (number, state) in [(2, "FULFILLED"), (3, "FULFILLED"), (4, "PAID")] {
         insert_captured_checkout(&db, number, state).await;
     }
     let job = JOB.replace("'--apply'", "'--apply', '--limit', '1'");
-    team.run_job("more than the limit", &with_running(), &job);
+    team.run_job("more than the limit", &prompt_config(), &job);
     assert_eq!(count_refunds(&db).await, 1);
 }
 
@@ -86,18 +82,6 @@ async fn each_failed_compensation_is_posted_even_if_the_count_stays(db: TestData
 }
 
 #[suite::test(era(EPlus))]
-async fn without_running_a_job_works_as_released_and_the_check_warns(db: TestDatabase) {
-    insert_sagas::<0>(&db).await;
-    insert_captured_checkout(&db, 1, "FULFILLED").await;
-
-    for (config, is_warned) in [(with_running(), false), (prompt_config(), true)] {
-        let check = run(&db, &config, "config check");
-        assert_eq!(check.stdout.contains("no `running`"), is_warned);
-    }
-    assert_eq!(run_job(&db, &prompt_config()).await.len(), 1);
-}
-
-#[suite::test(era(EPlus))]
 async fn the_offered_rule_does_not_refund_a_timeout_of_the_same_form(db: TestDatabase) {
     let [declined, timed_out] = insert_sagas(&db).await;
     let answer = |text| format!(r#"BankException: It answered {{"failureText":"{text}"}}"#);
@@ -111,14 +95,6 @@ async fn the_offered_rule_does_not_refund_a_timeout_of_the_same_form(db: TestDat
     let config = prompt_config() + &advice[advice.find("[[classify]]").unwrap()..];
 
     assert_eq!(run_job(&db, &config).await, [declined]);
-
-    let report = run(&db, &config, &format!("{classify} -o json"));
-    let signature = &rows(&report)[0]["signature"];
-    let wide = format!("[[classify]]\nname = 'w'\nverdict = 'compensate'\nsignature = {signature}");
-    for (config, is_warned) in [(config, false), (wide, true)] {
-        let check = run(&db, &config, "config check");
-        assert_eq!(check.stdout.contains("by signature"), is_warned);
-    }
 }
 
 #[suite::test(era(EPlus))]
@@ -212,10 +188,12 @@ async fn a_refund_that_was_paid_is_posted_although_another_step_remains(db: Test
     let mut team = Team::new(&db);
     let [saga] = insert_sagas(&db).await;
     ship(&db, saga).await;
-    let config = prompt_config().replace("irreversible = true", "").replace(
-        "sum(amount) AS captured",
-        "coalesce(sum(amount), 0) AS captured",
-    );
+    let config = prompt_config()
+        .replace("irreversible = true", "irreversible = false")
+        .replace(
+            "sum(amount) AS captured",
+            "coalesce(sum(amount), 0) AS captured",
+        );
 
     let problems = team.run_job("the parcel remains", &config, JOB);
 
@@ -393,11 +371,11 @@ async fn a_paid_order_in_an_unlisted_state_is_news_after_a_cart(db: TestDatabase
     insert_sagas::<0>(&db).await;
     insert_captured_checkout(&db, 1, "PAYING").await;
     db.execute("DELETE FROM captures").await;
-    team.run_job("a cart", &with_running(), JOB);
+    team.run_job("a cart", &prompt_config(), JOB);
 
     insert_captured_checkout(&db, 2, "PAYING").await;
 
-    assert_eq!(team.run_job("a paid order", &with_running(), JOB).len(), 1);
+    assert_eq!(team.run_job("a paid order", &prompt_config(), JOB).len(), 1);
 }
 
 #[suite::test(era(S))]

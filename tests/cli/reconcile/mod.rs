@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::saga::repair::{
-    COMPLETE, LOCKED_SQL, REFUND, config, database_with_checkout, insert_captured_checkout,
+    COMPLETE, LOCKED_SQL, REFUND, database_with_checkout, insert_captured_checkout, job_config,
     logged_keys, script,
 };
 use crate::saga::{checkout, checkout_id, rows};
@@ -17,14 +17,17 @@ mod chaos;
 mod guesses;
 mod ledger;
 mod listed;
+mod missing_keys;
 mod posts;
 mod quiet;
 mod scenarios;
 mod screens;
+mod stopped_jobs;
+mod week;
 
 /// A configuration with this repair policy, which applies right after the deadline.
 fn config_with_policy(policy: &str) -> String {
-    config(
+    job_config(
         &format!("settle = \"1ms\"\nrepair = \"{policy}\""),
         &format!("sql = \"{REFUND}\""),
     )
@@ -145,7 +148,7 @@ async fn concurrent_reconcilers_repair_once() {
         "WHERE id = $1::uuid",
         "FROM (SELECT pg_sleep(1.5)) AS slowly WHERE id = $1::uuid",
     );
-    let config = config(
+    let config = job_config(
         "settle = \"1ms\"\nrepair = \"compensate\"",
         &format!("sql = \"{sql}\""),
     );

@@ -22,7 +22,7 @@ const UNREADABLE: &str = "System.Text.Json.JsonException: The JSON value could n
 /// A configuration with a quiet period, a shipment that can't be undone, and a rule for declines.
 pub(super) fn quiet_config() -> String {
     let config = config_with_policy("compensate");
-    let config = config.replace("settle =", "quiet_period = \"1h\"\nsettle =");
+    let config = config.replace("quiet_period = \"0s\"", "quiet_period = \"1h\"");
     let config = config.replace("count(*) AS captures", "sum(amount) AS captured");
     let config = config.replace(
         "count(*) > 0 AS durable",
@@ -60,7 +60,10 @@ pub(super) fn change(db: &TestDatabase, line: &str) -> Output {
 }
 
 /// Plans a compensation that the policy covers, and approves it. Returns the id of the plan.
-pub(super) async fn approve_compensation(db: &TestDatabase, saga: Uuid) -> String {
+pub(super) async fn approve_compensation(
+    db: &TestDatabase,
+    saga: impl std::fmt::Display,
+) -> String {
     change(db, &format!("saga compensate {saga}")).expect_status(5);
     let newest = "SELECT operation_id::text FROM whizbang_operator.operations
                       WHERE action = 'compensate' ORDER BY started_at DESC LIMIT 1";
@@ -81,7 +84,8 @@ pub(super) fn undecided(saga: Uuid) -> Row {
 pub(super) async fn pass_quiet_period(db: &TestDatabase) {
     db.execute(
         "UPDATE whizbang_operator.findings
-         SET quiet_since = quiet_since - interval '1 hour', changed_at = changed_at - interval '1 hour'",
+         SET quiet_since = quiet_since - interval '1 hour', changed_at = changed_at - interval '1 hour';
+         UPDATE wh_service_instances SET started_at = started_at - interval '1 hour'",
     )
     .await;
 }
@@ -281,7 +285,7 @@ async fn a_persons_plan_is_refused_after_a_replay(db: TestDatabase) {
     let refused = change(&db, &format!("operation apply {plan}")).expect_status(6);
     refused.assert_stderr_contains("requeued message");
 
-    let plan = approve_compensation(&db, saga).await;
+    let plan = approve_compensation(&db, format!("{saga} --again")).await;
     change(&db, &format!("operation apply {plan}")).expect_status(0);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
 }

@@ -58,7 +58,7 @@ async fn a_compensation_failure_is_recorded_as_such_and_pages() {
     let mut screens = Screens::new();
     let (db, _) = database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
-    let config = config(
+    let config = job_config(
         "settle = \"1ms\"\nrepair = \"compensate\"",
         &script(dir.path(), "exit 1"),
     );

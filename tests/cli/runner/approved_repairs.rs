@@ -2,6 +2,7 @@
 
 use super::failures::fetch_operation_id;
 use super::{Team, create_role};
+use crate::saga::repair::with_job_keys;
 use crate::saga::repair::{
     database_with_checkout, kill_while_holding_messages, repair_operations, sql_compensation_config,
 };
@@ -73,7 +74,8 @@ async fn a_compensation_needs_approval_if_its_holds_do_and_break_glass_covers_th
 
 #[suite::test]
 async fn a_job_asks_once_for_the_approval_of_its_holds_and_then_goes_on() {
-    let config = sql_compensation_config().replace("settle =", "repair = \"compensate\"\nsettle =");
+    let config = with_job_keys(&sql_compensation_config())
+        .replace("settle =", "repair = \"compensate\"\nsettle =");
     let config = config + "[[classify]]\nname = 'unpaid'\nverdict = 'compensate'\nstatus = 402\n";
     let (team, saga) = strict_team(&config).await;
     // Any message but a rejected dead letter would keep the saga from being quiet.

@@ -1,7 +1,6 @@
 //! A job leaves doubtful money to a person.
 
-use super::rejections::{change, decide, run_job, team_with_job};
-use crate::support::command::Whizbang;
+use super::rejections::{change, decide, run_job, run_job_with_approval, team_with_job};
 use crate::support::screens::Screens;
 
 #[suite::test]
@@ -15,7 +14,7 @@ async fn a_job_leaves_a_saga_to_the_plan_that_a_person_has_made() {
     assert_eq!(team.count_rows("refunds").await, 0);
 
     change(&team, &["operation", "cancel", &plan]).expect_status(0);
-    run_job(&team);
+    run_job_with_approval(&team).await;
     assert_eq!(team.count_rows("refunds").await, 1);
 }
 
@@ -56,14 +55,9 @@ async fn a_job_does_not_pay_more_than_the_sagas_amount() {
 #[suite::test]
 async fn a_rule_for_reconcile_makes_the_jobs_refunds_wait() {
     let (team, _) = team_with_job().await;
-    let mut screens = Screens::new();
-    let show = || team.command(&team.requester, &["policy", "show"]).run();
-    screens.add(&show());
-
-    let rule = "policy set reconcile --over 0 --reason r --yes".split(' ');
-    let rule = Whizbang::new(&team.db).args(rule);
-    rule.by_owner().run().expect_status(0);
-    screens.add(&show());
+    let rule =
+        "UPDATE whizbang_operator.policy SET action = 'reconcile' WHERE action = 'compensate'";
+    team.db.execute(rule).await;
 
     change(&team, &["reconcile", "checkout", "--apply"]).expect_status(3);
     assert_eq!(team.count_rows("refunds").await, 0);

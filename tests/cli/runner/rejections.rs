@@ -1,6 +1,7 @@
 //! A job doesn't make a repair that an approver has rejected.
 
 use super::{Team, create_role};
+use crate::saga::repair::with_job_keys;
 use crate::saga::repair::{REFUND, database_with_checkout, sql_compensation_config};
 use crate::support::command::{Output, Whizbang};
 
@@ -8,7 +9,8 @@ use crate::support::command::{Output, Whizbang};
 /// saga's id too.
 pub(super) async fn team_with_job() -> (Team, String) {
     let (db, id) = database_with_checkout("PAID").await;
-    let config = sql_compensation_config().replace("settle =", "repair = \"compensate\"\nsettle =");
+    let config = with_job_keys(&sql_compensation_config())
+        .replace("settle =", "repair = \"compensate\"\nsettle =");
     db.execute("INSERT INTO whizbang_operator.policy VALUES ('compensate', 'any', 0)")
         .await;
     (Team::for_database(db, &config).await, id)
@@ -41,6 +43,13 @@ pub(super) async fn decide(team: &Team, verb: &str) -> String {
     id
 }
 
+/// Approves the plan that the job stores for its refund, and runs the job again.
+pub(super) async fn run_job_with_approval(team: &Team) {
+    change(team, &["reconcile", "checkout", "--apply"]).expect_status(3);
+    decide(team, "approve").await;
+    run_job(team);
+}
+
 pub(super) fn run_job(team: &Team) -> Output {
     change(team, &["reconcile", "checkout", "--apply", "-o", "json"]).expect_status(0)
 }
@@ -61,9 +70,9 @@ async fn a_rejection_holds_until_the_saga_changes() {
     assert_eq!(team.count_rows("refunds").await, 0);
 
     team.db
-        .execute("UPDATE checkouts SET state = 'SHIPPING'")
+        .execute("UPDATE checkouts SET state = 'SHIPPED'")
         .await;
-    run_job(&team);
+    run_job_with_approval(&team).await;
     assert_eq!(team.count_rows("refunds").await, 1);
 }
 

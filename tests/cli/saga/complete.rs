@@ -5,6 +5,7 @@ use sqlx::{Connection, Executor};
 
 use super::repair::{database_with_checkout, sql_compensation_config};
 use crate::migrate::{migrate, psql};
+use crate::saga::repair::with_job_keys;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
@@ -141,7 +142,7 @@ async fn reconcile_leaves_a_planned_completion_to_its_approver() {
 
     let policy = "repair = 'probe-and-complete'\nsettle =";
     let reconcile = Whizbang::new(&db)
-        .config(&sql_compensation_config().replace("settle =", policy))
+        .config(&with_job_keys(&sql_compensation_config()).replace("settle =", policy))
         .args(["reconcile", "checkout", "--apply", "--reason", "r"]);
 
     let output = reconcile.run().expect_status(0);
@@ -365,8 +366,8 @@ async fn a_job_that_needs_approval_repairs_nothing() {
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('reconcile', 0)")
         .await;
 
-    let config =
-        sql_compensation_config().replace("messages = ", "repair = \"compensate\"\nmessages = ");
+    let config = with_job_keys(&sql_compensation_config())
+        .replace("messages = ", "repair = \"compensate\"\nmessages = ");
 
     let output = Whizbang::new(&db)
         .config(&config)

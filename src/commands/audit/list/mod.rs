@@ -17,6 +17,7 @@ use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::base::text::first_line;
 use crate::changes::report::wording::ActionWording;
+use crate::changes::verbs::work_rows::promote::PromotedFate;
 use crate::commands::operation::outcomes::is_worth_undoing;
 use crate::domain::change::ChangeAction;
 use crate::domain::operation::Contributor;
@@ -36,6 +37,7 @@ use crate::session::context::Context;
 use crate::store::operator::audit::{self, AuditedOperation, OperationFilter};
 use crate::store::operator::undo::find_last_change;
 use crate::store::{DecodedRow, ReadTx};
+use serde::Deserialize;
 
 #[derive(Args, Clone, Debug)]
 pub struct AuditListArgs {
@@ -296,7 +298,10 @@ pub(in crate::commands) fn format_item_counts(row: &AuditedOperation) -> String 
         return view_log::describe_count(&row.selection);
     }
 
-    let participle = ActionWording::of_recorded(&row.action).participle;
+    let participle = match PromotedFate::deserialize(&row.parameters["fate"]) {
+        Ok(PromotedFate::GiveUp) => "given up",
+        _ => ActionWording::of_recorded(&row.action).participle,
+    };
     let counts = [
         (row.done, participle),
         (row.skipped, "skipped"),

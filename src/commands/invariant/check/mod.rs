@@ -26,7 +26,9 @@ use crate::session::context::Context;
 use crate::session::single_run::SingleRunArgs;
 use crate::settings::Origin;
 use crate::store::operator::findings::without_resolved_earlier;
-use crate::store::operator::findings::{InvariantCheck, RecordedFinding, without_resolved};
+use crate::store::operator::findings::{
+    CheckCoverage, InvariantCheck, RecordedFinding, without_resolved,
+};
 use crate::store::service::health::invariants::{self, InvariantOutcome};
 use crate::store::{CommitMode, ReadTx, describe_without_values};
 
@@ -302,7 +304,7 @@ impl InvariantResult {
             invariant: &self.invariant,
             verdict: self.verdict,
             violations: self.violations(),
-            only_keys: None,
+            coverage: CheckCoverage::All,
             is_complete: self
                 .outcome
                 .as_ref()

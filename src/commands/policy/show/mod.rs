@@ -1,15 +1,11 @@
 //! `whizbang policy show`: lists the rules for approvals and payload view logging.
 
-mod replay_gap;
 mod screen;
 
 use clap::Args;
 
-use self::replay_gap::ReplayGap;
-use crate::domain::change::ChangeAction;
 use crate::error::{ExitStatus, Result};
-use crate::invocation::shell::quote_argument;
-use crate::invocation::suggest::{SuggestedCommand, command};
+use crate::invocation::suggest::command;
 use crate::output::format::{Column, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
 use crate::store::operator::approvals::{self, ApprovalRule};
@@ -26,47 +22,16 @@ impl PolicyShowArgs {
             .store
             .read_without_service(async |tx| approvals::list_rules(tx).await)
             .await?;
-        let gap = ReplayGap::find(&rules);
-        let job_gap = find_job_gap(&rules);
+        let facts = context.load_session_facts().await?;
+        let marked_services = facts.marked_services.clone().unwrap_or_default();
         let status = context.show_or_emit(&KIND, &rules, &Summary::new(), |_| {
-            screen::draw(&rules, gap.as_ref(), job_gap)
+            screen::draw(&rules, &marked_services)
         })?;
 
+        super::warn_if_rules_are_narrower(context).await?;
         context.suggest(&command!("operation list"), "see what is waiting");
-        if let Some(rule) = job_gap {
-            let command = rule_command(ChangeAction::Reconcile, rule);
-            context.suggest(&command, "require approval for the job too");
-        }
-        match gap.as_ref().and_then(ReplayGap::closing_command) {
-            Some(command) => context.suggest(&command, "use the same rule as for replay"),
-            None => context.suggest(&command!("policy set replay --over 1000"), "change a rule"),
-        }
+        context.suggest(&command!("policy set replay --over 1000"), "change a rule");
         Ok(status)
-    }
-}
-
-/// Finds a rule for `saga compensate` that has no counterpart for the compensations of a job.
-fn find_job_gap(rules: &[ApprovalRule]) -> Option<&ApprovalRule> {
-    let always = |action: ChangeAction| {
-        let rules = rules.iter();
-        rules.filter(move |rule| rule.action.is(action) && rule.over_items == 0)
-    };
-    always(ChangeAction::Compensate).find(|manual| {
-        !always(ChangeAction::Reconcile)
-            .any(|job| job.environment == ANY || job.environment == manual.environment)
-    })
-}
-
-/// The command that gives `action` the same limit and environment as `model`.
-fn rule_command(action: ChangeAction, model: &ApprovalRule) -> SuggestedCommand {
-    let action = action.name();
-    let limit = model.over_items;
-    match model.environment.as_str() {
-        ANY => command!("policy set {action} --over {limit}"),
-        environment => command!(
-            "policy set {action} --over {limit} --environment {}",
-            quote_argument(environment)
-        ),
     }
 }
 
@@ -77,8 +42,9 @@ pub static KIND: ReportKind<ApprovalRule> = ReportKind {
     columns: &[
         Column::new(
             "action",
-            "the action; any means all message changes, compensate means `saga compensate`, and \
-             reconcile means the repairs of `reconcile --apply`",
+            "the action; any means all message changes and refunds, replay also the other ways to \
+             let dead letters run, compensate every refund, and reconcile the repairs of \
+             `reconcile --apply`",
         )
         .with_cell(|rule| rule.action.as_str().into()),
         Column::new(

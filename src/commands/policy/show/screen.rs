@@ -1,18 +1,13 @@
 //! Shows people the rules of the policy.
 
 use super::ANY;
-use super::replay_gap::ReplayGap;
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::domain::change::ChangeAction;
 use crate::output::format::{Entry, Screen, Text};
 use crate::store::operator::approvals::{ApprovalRule, RuleAction};
 
-pub(super) fn draw(
-    rules: &[ApprovalRule],
-    gap: Option<&ReplayGap<'_>>,
-    job_gap: Option<&ApprovalRule>,
-) -> Screen {
+pub(super) fn draw(rules: &[ApprovalRule], marked_services: &[String]) -> Screen {
     let (view_rules, change_rules): (Vec<_>, Vec<_>) = rules
         .iter()
         .partition(|rule| rule.action.is(ChangeAction::Look));
@@ -30,18 +25,11 @@ pub(super) fn draw(
         })
         .gap();
 
-    if let Some(gap) = gap {
-        screen.line(format!(
-            "The rule for replay doesn't cover {}, which can also make dead letters run again.",
-            list_in_prose(&Vec::from_iter(
-                gap.actions.iter().map(|action| action.name())
-            ))
-        ));
-    }
-    if job_gap.is_some() {
-        screen.line(
-            "The rule for `saga compensate` doesn't cover the refunds that `reconcile --apply` makes.",
-        );
+    if !marked_services.is_empty() {
+        screen.line(Text::data(format!(
+            "Every session of {} counts as production.",
+            list_in_prose(marked_services)
+        )));
     }
     if view_rules.is_empty() {
         screen.line("Views of payloads are not recorded in the audit log.");
@@ -56,10 +44,11 @@ fn change_entry(rule: &ApprovalRule) -> Entry {
         _ => None,
     };
     let change = match action {
-        Some(ChangeAction::Compensate) => "saga compensate",
+        Some(ChangeAction::Compensate) => "any refund",
+        Some(ChangeAction::Replay) => "replay, or any release of dead letters",
         Some(ChangeAction::Complete) => "saga complete",
         Some(ChangeAction::Reconcile) => "reconcile --apply",
-        _ if rule.action.is(RuleAction::Any) => "any change to messages",
+        _ if rule.action.is(RuleAction::Any) => "any change to messages, or refund",
         _ => rule.action.as_str(),
     };
     let size = match rule.over_items {

@@ -6,7 +6,7 @@
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
-use super::cases::{Reconciliation, SagaCase, describe_refunds, sum_amounts};
+use super::cases::{Reconciliation, SagaCase, describe_refunds, describe_worth, sum_amounts};
 use crate::base::amount::Amount;
 use crate::base::text::counted;
 use crate::domain::alert::MAX_TRACKED_NAMES;
@@ -20,7 +20,7 @@ use crate::domain::saga::repair::{
 use crate::domain::saga::stuck::MAX_EXCUSED_DELAY;
 use crate::domain::saga::{SagaDefinition, UnlistedState};
 use crate::invocation::suggest::{command, quote};
-use crate::sagas::repair::CallOutcome;
+use crate::sagas::repair::{AWAITING_APPROVAL, CallOutcome};
 
 const MAX_NAMED_SAGAS: usize = 5;
 /// What a run says if [`Reconciliation::has_stopped`] is set.
@@ -69,7 +69,23 @@ pub(super) fn describe(definition: &SagaDefinition, reconciliation: &Reconciliat
         news.unfinished.push(describe_unlisted(kind, state, cases));
     }
     add_backlog(&mut news, definition, reconciliation);
+    // `check` posts the plans that await approval, but a post about money must not omit them.
+    if !news.unfinished.is_empty() {
+        news.unfinished
+            .extend(describe_awaited(&reconciliation.cases));
+    }
     news
+}
+
+fn describe_awaited(cases: &[SagaCase]) -> Option<String> {
+    let awaited = cases.iter().filter(|case| {
+        let report = case.repair_report.as_ref();
+        report.is_some_and(|it| it.outcome.code.as_deref() == Some(AWAITING_APPROVAL))
+    });
+    let awaited = Vec::from_iter(awaited);
+    let repairs = counted(awaited.len(), "repair", "repairs");
+    let worth = describe_worth(&awaited);
+    (!awaited.is_empty()).then(|| format!("An approver has to decide about {repairs}{worth}."))
 }
 
 fn describe_unlisted(kind: &str, state: UnlistedState<'_>, mut cases: Vec<&SagaCase>) -> String {
@@ -118,8 +134,23 @@ pub(super) fn describe_payments(kind: &str, cases: &[SagaCase]) -> Option<String
         }
     });
 
-    let sentences = Vec::from_iter(confirmed.into_iter().chain(pending));
+    let mut refunds = cases.iter().filter(|case| is_refund(case));
+    let unknown = refunds.find(|case| case.is_in_progress).map(|case| {
+        let money = money_at_stake(case).map(|sum| format_money(sum, currency_of(case)));
+        format!(
+            "Started to refund {} for the {kind} saga {}, with an unknown result. See {}.",
+            money.as_deref().unwrap_or("an unknown amount"),
+            case.saga_id,
+            command!("saga show {}", quote(&case.saga_id))
+        )
+    });
+
+    let sentences = Vec::from_iter(confirmed.into_iter().chain(pending).chain(unknown));
     (!sentences.is_empty()).then(|| sentences.join(" "))
+}
+
+fn is_refund(case: &SagaCase) -> bool {
+    case.is_compensation_proposed() && case.may_be_paid()
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -131,7 +162,7 @@ enum RefundProgress {
 impl RefundProgress {
     /// This goes by the money, which can be back although the repair as a whole has failed.
     fn of(case: &SagaCase) -> Option<Self> {
-        if !case.is_compensation_proposed() || !case.may_be_paid() {
+        if !is_refund(case) {
             return None;
         }
 
@@ -186,7 +217,9 @@ fn add_setbacks(news: &mut StepNews, setbacks: Vec<(&SagaCase, Setback)>) {
 
 /// Counts the sagas that a later run can repair, or that this one had no room for.
 fn add_backlog(news: &mut StepNews, definition: &SagaDefinition, reconciliation: &Reconciliation) {
-    let is_left = |case: &&SagaCase| case.has_proposed_repair() && case.repair_report.is_none();
+    let is_left = |case: &&SagaCase| {
+        case.has_proposed_repair() && case.repair_report.is_none() && !case.is_in_progress
+    };
     let left = Vec::from_iter(reconciliation.cases.iter().filter(is_left));
     let refund_count = left.iter().filter(|case| case.may_be_paid()).count();
     if refund_count > 0 {

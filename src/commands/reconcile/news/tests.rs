@@ -6,6 +6,7 @@ use super::*;
 use crate::base::instant::Instant;
 use crate::domain::saga::Saga;
 use crate::domain::saga::call::ProbeAnswer;
+use crate::domain::saga::call::Reversibility;
 use crate::domain::saga::probed::ProbedSaga;
 use crate::domain::saga::repair::{ParticipantAnswer, SagaRepair};
 
@@ -28,11 +29,11 @@ fn order(
         probe: "payment".to_owned(),
         answer,
         details: Vec::new(),
-        is_irreversible: false,
+        reversibility: Reversibility::Reversible,
     }];
     SagaCase {
         saga_id: money.to_owned(),
-        probed: ProbedSaga::new(&saga, &answers, &proposal, None, NOW),
+        probed: ProbedSaga::new(&saga, &answers, &proposal, None, NOW).map(Box::new),
         overdue_since: Some(NOW.saturating_sub(Duration::from_hours(hours_overdue))),
         saga: Some(saga),
         answers,

@@ -288,10 +288,11 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
+    use crate::domain::saga::call::Reversibility;
 
     fn answers(output: &Value) -> [ParticipantAnswer; 1] {
         [ParticipantAnswer {
-            is_irreversible: false,
+            reversibility: Reversibility::Reversible,
             probe: "charge".to_owned(),
             answer: ProbeAnswer::from_json(&output.to_string()).0,
             details: ProbeDetail::list(output, &[]),

@@ -19,7 +19,7 @@ pub use self::details::ProbeDetail;
 pub use self::facts::{RepairFacts, StepAnswer, StepFacts};
 pub use self::rejection::{RepairRejection, SagaPosition};
 pub use self::sum::{CAPTURED, holds_money, is_nothing_captured};
-use super::call::ProbeAnswer;
+use super::call::{ProbeAnswer, Reversibility};
 use super::stuck::{SagaJudgement, StuckCriterion};
 use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::instant::Instant;
@@ -272,8 +272,20 @@ pub struct ParticipantAnswer {
     pub answer: ProbeAnswer,
     /// The other values that the participant returned, redacted.
     pub details: Vec<ProbeDetail>,
-    /// Whether a compensation can't undo the step.
-    pub is_irreversible: bool,
+    pub reversibility: Reversibility,
+}
+
+impl ParticipantAnswer {
+    pub fn is_irreversible(&self) -> bool {
+        self.reversibility == Reversibility::Irreversible
+    }
+
+    /// Whether the step took effect, and nothing shows that a compensation can undo it.
+    fn may_be_irreversible(&self) -> bool {
+        self.reversibility == Reversibility::Unstated
+            && self.answer.is_done()
+            && self.captured().is_none()
+    }
 }
 
 /// The names of the probes that found their effect.
@@ -284,14 +296,14 @@ pub fn steps_done(answers: &[ParticipantAnswer]) -> Vec<&str> {
 
 /// Those of [`steps_done`] that a compensation undoes.
 pub fn steps_to_undo(answers: &[ParticipantAnswer]) -> Vec<&str> {
-    let reversible = answers.iter().filter(|reply| !reply.is_irreversible);
+    let reversible = answers.iter().filter(|reply| !reply.is_irreversible());
     let done = reversible.filter(|reply| reply.answer.is_done());
     done.map(|reply| reply.probe.as_str()).collect()
 }
 
 /// Says that a step which can't be undone has taken effect, if one has.
 pub fn describe_irreversible_step(answers: &[ParticipantAnswer]) -> Option<String> {
-    let mut irreversible = answers.iter().filter(|reply| reply.is_irreversible);
+    let mut irreversible = answers.iter().filter(|reply| reply.is_irreversible());
     let step = &irreversible.find(|reply| reply.answer.is_done())?.probe;
     Some(format!("the step {step} took effect, and can't be undone"))
 }
@@ -420,6 +432,9 @@ impl SagaDefinition {
         }
 
         let proposal = self.propose_by_steps(policy, self.status(saga), is_overdue, answers);
+        if matches!(proposal, RepairProposal::Make(_)) && self.lacks_running_states() {
+            return RepairProposal::Human(format!("[saga.{}] has no `running` setting", self.name));
+        }
         if proposal == RepairProposal::Make(SagaRepair::Compensate)
             && let Some(excess) = RepairFacts::new(saga, answers).describe_excess()
         {
@@ -484,10 +499,16 @@ impl SagaDefinition {
             needs_human(&format!("the step {step} took effect more than once"))
         } else if let Some(why) = describe_irreversible_step(answers) {
             RepairProposal::Human(why)
-        } else if self.compensate.is_some() {
-            RepairProposal::Make(SagaRepair::Compensate)
-        } else {
+        } else if self.compensate.is_none() {
             needs_human("no compensation is configured for it")
+        } else if let Some(reply) = answers.iter().find(|it| it.may_be_irreversible()) {
+            RepairProposal::Human(format!(
+                "the step {} took effect, and its probe has neither a `captured` sum nor an \
+                 `irreversible` setting",
+                reply.probe
+            ))
+        } else {
+            RepairProposal::Make(SagaRepair::Compensate)
         }
     }
 
@@ -571,14 +592,9 @@ pub fn judge(
     let mut undone = Vec::new();
     let mut remains = Vec::new();
     let mut is_known_wrong = false;
-    for ParticipantAnswer {
-        probe,
-        answer,
-        is_irreversible,
-        ..
-    } in answers
-    {
-        if repair == SagaRepair::Compensate && *is_irreversible {
+    for reply in answers {
+        let ParticipantAnswer { probe, answer, .. } = reply;
+        if repair == SagaRepair::Compensate && reply.is_irreversible() {
             continue;
         }
         if *answer == expected {

@@ -9,7 +9,7 @@ fn participant_answers(answers: &[ProbeAnswer]) -> Vec<ParticipantAnswer> {
         probe: format!("p{number}"),
         answer: answer.clone(),
         details: Vec::new(),
-        is_irreversible: false,
+        reversibility: Reversibility::Reversible,
     };
     answers.iter().enumerate().map(reply).collect()
 }

@@ -1,7 +1,7 @@
 -- Applies a check to an invariant's findings. It opens new ones, marks persisting ones as seen, reopens closed and
 -- changed ones, and closes those that are gone, resolved or not. Findings that a later snapshot judged are untouched.
 WITH seen AS (
-    SELECT * FROM unnest($new_ids::uuid[], $keys::text[], $saga_ids::text[], $details::jsonb[], $digests::text[])
+    SELECT * FROM unnest($new_ids::uuid[], $keys::text[], $saga_ids::text[], $details::text[]::jsonb[], $digests::text[])
         AS s (finding_id, key, saga_id, details, digest)
 ), kept AS (
     INSERT INTO whizbang_operator.findings AS f (

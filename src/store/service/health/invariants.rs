@@ -130,7 +130,7 @@ pub async fn check(
                 violations,
                 row_count,
             } = scan_built_in(tx, *built_in).await?;
-            (merge_by_key(violations), row_count)
+            (Ok(merge_by_key(violations)), row_count)
         }
     };
 

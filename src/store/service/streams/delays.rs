@@ -180,12 +180,16 @@ pub(super) fn claim_queries(tx: &ReadTx<'_>) -> [Statement; 2] {
 
 /// Whether any instance is alive and may claim work.
 pub async fn may_any_instance_claim(tx: &mut ReadTx<'_>) -> Result<bool> {
-    let mut claimers = instances::fetch_live_ids(tx).await?;
+    Ok(fetch_working_since(tx).await?.is_some())
+}
+
+/// When the oldest instance that is alive and may claim work has started, if there is one.
+pub async fn fetch_working_since(tx: &mut ReadTx<'_>) -> Result<Option<Instant>> {
+    let mut claimers = instances::list(tx).await?;
     let idle = statement_if(tx.can_call(MAY_CLAIM_FUNCTION), IDLE);
-    for instance in tx.fetch_all::<IdleInstance>(ERROR_CONTEXT, idle).await? {
-        claimers.remove(&instance.instance_id);
-    }
-    Ok(!claimers.is_empty())
+    let idle: Vec<IdleInstance> = tx.fetch_all(ERROR_CONTEXT, idle).await?;
+    claimers.retain(|it| it.live && idle.iter().all(|idle| idle.instance_id != it.instance_id));
+    Ok(claimers.iter().map(|instance| instance.started_at).min())
 }
 
 #[derive(FromRow)]

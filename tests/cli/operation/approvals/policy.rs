@@ -1,7 +1,11 @@
 //! `policy show` and `policy set`.
 
 use super::GuardedDatabase;
+use crate::saga::repair::{REFUND, create_refunds_table, insert_captured_checkout, job_config};
+use crate::saga::{checkout_id, create_tables};
+use crate::support::change::{change, make_change};
 use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
@@ -76,38 +80,66 @@ async fn only_the_owner_sets_the_policy() {
         program.config(&config).args(line.split(' ')).run()
     };
     let hold = |keys: &str| run(keys, "dlq hold --type Dual.* --yes --reason r");
-    let unsure = "environment = 'prod-eu'";
-    let declared = "environment = 'prod-eu'\nproduction = true";
     hold("environment = 'live'").expect_status(5);
-    hold(declared).expect_status(5);
-    hold("environment = 'live'\nproduction = false").expect_status(0);
-
-    let warning = "looks like production";
-    run(unsure, "config check").assert_stdout_contains(warning);
-    run(unsure, "doctor").assert_stdout_contains(warning);
-    assert!(!run(declared, "config check").stdout.contains(warning));
 
     guarded.verify_audit();
 }
 
-#[suite::test(era(C))]
-async fn rules_are_suggested_until_recovery_needs_approval_like_a_replay(db: TestDatabase) {
-    let suggestion = || {
-        let shown = Whizbang::new(&db).args(["policy", "show"]);
-        let shown = shown.run_on_terminal().expect_status(0);
-        (*shown.next_steps().last().unwrap()).to_owned()
-    };
+#[suite::test(era(S))]
+async fn the_rule_for_replay_covers_every_way_to_let_dead_letters_run(db: TestDatabase) {
+    db.insert(DeadLetter::outbox_in_era_e()).await;
+    make_change(&db, "dlq hold --all");
+    let folder = tempfile::tempdir().unwrap();
+    let export = folder.path().join("letters.ndjson").display().to_string();
+    let line = ["dlq", "export", "--to", &export, "--reason", "r"];
+    Whizbang::new(&db).args(line).run().expect_status(0);
+    db.execute("UPDATE whizbang_operator.policy SET over_items = 0 WHERE action = 'replay'")
+        .await;
 
-    for action in ["unhold", "retry-by-service", "release-cohort", "sweep"] {
-        let command = format!("policy set {action} --over 1000");
-        assert!(suggestion().starts_with(&command), "{}", suggestion());
-        Whizbang::new(&db)
-            .by_owner()
-            .args(command.split(' '))
-            .args(["--reason", "x", "--yes"])
-            .run()
-            .expect_status(0);
+    for verb in ["unhold", "retry-by-service"] {
+        let line = format!("dlq {verb} --status on-hold --allow-unknown-order");
+        change(&db, &line).run().expect_status(5);
     }
 
-    assert!(suggestion().starts_with("policy set replay"));
+    db.execute("DELETE FROM wh_dead_letters").await;
+    let import = format!("dlq import {export}");
+    change(&db, &format!("{import} --as-they-were"))
+        .run()
+        .expect_status(5);
+    make_change(&db, &import);
+}
+
+#[suite::test(era(S))]
+async fn a_freeze_and_the_rule_for_compensate_cover_every_refund(db: TestDatabase) {
+    create_tables(&db).await;
+    create_refunds_table(&db).await;
+    let config = job_config("repair = 'compensate'", &format!("sql = \"{REFUND}\""));
+    let run = |line: &str| change(&db, line).config(&config).run();
+
+    for (number, action) in [(1, "any"), (2, "compensate")] {
+        let saga = insert_captured_checkout(&db, number, "PAID").await;
+        db.execute(&format!(
+            "DELETE FROM whizbang_operator.policy;
+             INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('{action}', 0)"
+        ))
+        .await;
+
+        run("reconcile checkout").assert_stderr_contains("needs approval");
+        let job = run(&format!("reconcile checkout --apply --id {saga} -o json"));
+        job.expect_status(3)
+            .assert_stdout_contains("operation approve");
+        let other = insert_captured_checkout(&db, number + 10, "PAID").await;
+        run(&format!("saga compensate {other}")).expect_status(5);
+    }
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
+
+    // Once the rule is gone, neither the job nor a person waits for the plans that it has left.
+    db.execute("DELETE FROM whizbang_operator.policy").await;
+    for number in [11, 12] {
+        run(&format!("saga compensate {}", checkout_id(number))).expect_status(0);
+    }
+    run("reconcile checkout --apply").expect_status(0);
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 4);
+    let open = "SELECT count(*) FROM whizbang_operator.operations WHERE settled_at IS NULL";
+    assert_eq!(db.scalar::<i64>(open).await, 0);
 }

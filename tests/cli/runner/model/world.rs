@@ -11,7 +11,7 @@ use tempfile::TempDir;
 use super::{Meddling, Step};
 use crate::runner::failures::wait_for_open_requests;
 use crate::runner::{Process, Role, Team, create_role};
-use crate::saga::repair::{config, insert_captured_checkout};
+use crate::saga::repair::{insert_captured_checkout, job_config};
 use crate::saga::{checkout_id, database};
 use crate::support::command::{Output, Whizbang};
 use crate::support::row::Row;
@@ -61,7 +61,9 @@ fn build_config(dir: &TempDir, job_repairs: bool) -> String {
     let policy = if job_repairs { "compensate" } else { "human" };
 
     let keys = format!("settle = \"1h\"\nquiet_period = \"2h\"\nrepair = \"{policy}\"");
-    config(&keys, &format!("command = {command}")).replace("\"20s\"", "\"10m\"")
+    let config = job_config(&keys, &format!("command = {command}"));
+    let config = config.replace("quiet_period = \"0s\"\n", "");
+    config.replace("\"20s\"", "\"10m\"")
 }
 
 impl World {
@@ -276,7 +278,8 @@ impl World {
 
         let age = "UPDATE whizbang_operator.findings
                    SET quiet_since = quiet_since - interval '2 hours',
-                       changed_at = changed_at - interval '2 hours'";
+                       changed_at = changed_at - interval '2 hours';
+                   UPDATE wh_service_instances SET started_at = started_at - interval '2 hours'";
         self.team.db.execute(age).await;
     }
 

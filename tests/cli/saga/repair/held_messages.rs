@@ -82,7 +82,7 @@ async fn held_messages_are_released_if_the_repair_is_not_made() {
                    EXECUTE FUNCTION orders_svc.moves()";
     db.execute(moves).await;
 
-    let output = compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(6);
+    let output = compensate(&db, &sql_compensation_config(), &id, &["--again"]).expect_status(6);
     assert_eq!(item_code(&output), "moved", "{}", output.stdout);
     screens.add_field(&output, "/data/0/message");
     assert_eq!(count_rows(&db, "refunds").await, 0);

@@ -9,6 +9,7 @@ use super::{
     gated_config, insert_captured_checkout, item_code, kill_while_holding_messages, logged_keys,
     open_gate, repair_operations, rows, script, sql_compensation_config, wait_for_script,
 };
+use crate::saga::repair::with_job_keys;
 use crate::support::change::change_because;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
@@ -78,7 +79,8 @@ async fn reconcile_finishes_its_repair_after_sigterm_and_starts_no_other() {
     let (db, _) = database_with_checkout("PAID").await;
     insert_captured_checkout(&db, 2, "PAID").await;
     let dir = tempfile::tempdir().unwrap();
-    let config = gated_config(dir.path()).replace("settle =", "repair = \"compensate\"\nsettle =");
+    let config = with_job_keys(&gated_config(dir.path()))
+        .replace("settle =", "repair = \"compensate\"\nsettle =");
 
     let program = change(&db, &config, &["reconcile", "checkout", "--apply"]);
     let mut terminal = program.spawn_on_terminal();
@@ -291,7 +293,8 @@ async fn a_job_takes_over_the_holds_of_an_interrupted_repair_without_releasing_t
     let (db, id) = database_with_checkout("PAID").await;
     kill_while_holding_messages(&db, &id, &[]).await;
 
-    let config = sql_compensation_config().replace("settle =", "repair = \"compensate\"\nsettle =");
+    let config = with_job_keys(&sql_compensation_config())
+        .replace("settle =", "repair = \"compensate\"\nsettle =");
     let reconcile = change(&db, &config, &["reconcile", "checkout", "--apply"]);
     reconcile.run().expect_status(0);
 

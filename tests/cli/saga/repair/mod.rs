@@ -40,6 +40,20 @@ pub fn config(keys: &str, compensate: &str) -> String {
     format!("{config}\n[saga.checkout.compensate]\n{compensate}\ntimeout = \"20s\"\n")
 }
 
+/// Like [`config`], but a job may pay in its first run.
+pub fn job_config(keys: &str, compensate: &str) -> String {
+    with_job_keys(&config(keys, compensate))
+}
+
+pub fn with_job_keys(config: &str) -> String {
+    let keys =
+        "running = [\"PAID\", \"RESERVED\", \"SHIPPED\", \"WAITING\"]\nquiet_period = \"0s\"";
+    let probe = "[saga.checkout.probes.payment]\n";
+    config
+        .replace("dead_end =", &format!("{keys}\ndead_end ="))
+        .replace(probe, &format!("{probe}irreversible = false\n"))
+}
+
 /// A configuration with a compensation in SQL, which is due right after the deadline.
 pub fn sql_compensation_config() -> String {
     let config = config("settle = \"1ms\"", &format!("sql = \"{REFUND}\""));

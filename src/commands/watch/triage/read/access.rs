@@ -10,7 +10,8 @@ use crate::store::service::schema::privileges::{self, Privilege, RolePurpose};
 
 pub async fn fetch(context: &mut Context<'_>) -> Result<RoleAccess> {
     let mut access = context.store.read(read).await?;
-    access.is_production |= context.settings.is_production();
+    let is_marked = context.store.fetch_session_facts().await?.is_marked();
+    access.is_production |= is_marked || context.settings.is_production();
     Ok(access)
 }
 
