@@ -31,9 +31,9 @@ impl ResetProductionArgs {
             )));
         }
 
-        let name = format!("production for {service}");
-        let message = "Without its mark, the service is production only for a production profile. \
-                       Using one marks it again.";
+        let name = format!("coverage of {service}");
+        let message = "The service is no longer marked as production, until a production profile \
+                       records an operation again.";
         change
             .service(&service)
             .items(vec![ItemOutcome::new(name, ItemResult::Pending, message)])

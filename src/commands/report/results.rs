@@ -31,11 +31,11 @@ fn describe_repair(operation: &AuditedOperation) -> Option<String> {
     let result = match operation.state {
         _ if operation.done > 0 => "done",
         _ if operation.failed > 0 => "failed",
-        OperationState::Running => "not confirmed yet",
         OperationState::AwaitingApproval => "waiting for approval",
+        OperationState::Planned => "planned",
         OperationState::Cancelled => "plan cancelled or rejected",
-        OperationState::Refused => "refused",
-        _ => "not done",
+        _ if operation.skipped > 0 => "attempt skipped",
+        _ => "begun, but not confirmed",
     };
     Some(format!("{result}: {work}"))
 }

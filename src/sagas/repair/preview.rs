@@ -149,7 +149,7 @@ async fn preview_from_answers(
                 facts.requeue_count = Some(activity.release_times.len());
             }
 
-            preview.description = describe_effect(task, history, &holds, &activity, answers);
+            preview.description = describe_effect(task, &holds, &activity, answers);
             preview.holds = holds.message_ids;
             if task.repair == SagaRepair::Compensate {
                 let steps = steps_done(answers).into_iter();
@@ -260,6 +260,15 @@ pub fn find_warnings(
         );
     }
 
+    if let Some(earlier) = history.earlier_try(task)
+        && earlier.next_step() != NextRepairStep::Retry
+    {
+        warnings.push(format!(
+            "This repeats an attempt by {} that {}, so part of it may happen twice.",
+            earlier.actor,
+            earlier.result().state.predicate()
+        ));
+    }
     let was_attempted = history
         .attempts()
         .any(|attempt| attempt.repair == task.repair);
@@ -291,7 +300,6 @@ fn describe_verification(task: &RepairTask<'_>, earlier: &RecordedRepair) -> Str
 
 fn describe_effect(
     task: &RepairTask<'_>,
-    history: &RepairHistory,
     holds: &PendingSagaMessages,
     activity: &SagaActivity,
     answers: &[ParticipantAnswer],
@@ -306,15 +314,6 @@ fn describe_effect(
     let mut sentences = vec![format!("{verb} {}.", task.describe_saga(&steps))];
     sentences.extend(refund.clone());
     sentences.push(task.repair.describe_effect(answers));
-    if let Some(earlier) = history.earlier_try(task)
-        && earlier.next_step() != NextRepairStep::Retry
-    {
-        sentences.push(format!(
-            "This repeats an attempt by {} that {}, so part of it may happen twice.",
-            earlier.actor,
-            earlier.result().state.predicate()
-        ));
-    }
     if !holds.message_ids.is_empty() {
         let messages = counted(
             holds.message_ids.len(),

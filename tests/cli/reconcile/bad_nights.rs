@@ -104,11 +104,10 @@ async fn an_interrupted_repair_waits_for_the_service_too(db: TestDatabase) {
 
 #[suite::test(era(S))]
 async fn an_approved_plan_of_the_job_waits_for_the_service_too(db: TestDatabase) {
-    insert_sagas::<2>(&db).await;
+    insert_sagas::<1>(&db).await;
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('any', 0)")
         .await;
-    let step =
-        "name = 'r'\nallow = [3]\nrun = ['reconcile', 'checkout', '--apply', '--max-repairs', '1']";
+    let step = "name = 'r'\nallow = [3]\nrun = ['reconcile', 'checkout', '--apply']";
     let problems = Team::new(&db).run_job("a freeze", &prompt_config(), step);
     assert!(problems[0]["details"].to_string().contains("An approver"));
 

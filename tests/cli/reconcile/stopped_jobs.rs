@@ -127,6 +127,34 @@ async fn a_job_that_loses_its_lock_says_so_and_posts_its_refund(db: TestDatabase
 }
 
 #[suite::test(era(S))]
+async fn the_handover_tells_a_call_from_a_skipped_attempt(db: TestDatabase) {
+    let [saga] = insert_sagas(&db).await;
+    let dir = tempfile::tempdir().unwrap();
+    open_gate(dir.path());
+    let config = gated_config(dir.path());
+    let run = |line: &str| {
+        let program = Whizbang::new(&db).config(&config);
+        program
+            .env("WHIZBANG_REASON", "r")
+            .args(line.split(' '))
+            .run()
+    };
+    let compensate = format!("saga compensate {saga} --yes");
+
+    run(&compensate);
+    run(&format!("{compensate} --again")).assert_stderr_contains("repeats an attempt");
+    run(&format!("{compensate} --invariant other")).expect_status(6);
+
+    let report = run("report --since 1h --within 1m -o markdown").stdout;
+    assert_eq!(
+        report.matches("begun, but not confirmed").count(),
+        2,
+        "{report}"
+    );
+    assert_eq!(report.matches("attempt skipped").count(), 1, "{report}");
+}
+
+#[suite::test(era(S))]
 async fn the_handover_names_refunds_give_ups_and_waiting_sagas(db: TestDatabase) {
     let [refunded, waiting] = insert_sagas(&db).await;
     let letter = db.insert(undecided(waiting)).await;

@@ -69,23 +69,25 @@ pub(super) fn describe(definition: &SagaDefinition, reconciliation: &Reconciliat
         news.unfinished.push(describe_unlisted(kind, state, cases));
     }
     add_backlog(&mut news, definition, reconciliation);
-    // `check` posts the plans that await approval, but a post about money must not omit them.
-    if !news.unfinished.is_empty() {
-        news.unfinished
-            .extend(describe_awaited(&reconciliation.cases));
-    }
+    add_awaited(&mut news, &reconciliation.cases);
     news
 }
 
-fn describe_awaited(cases: &[SagaCase]) -> Option<String> {
+/// Counts the repairs that wait for an approver. `check` reports their plans, but not the money.
+fn add_awaited(news: &mut StepNews, cases: &[SagaCase]) {
     let awaited = cases.iter().filter(|case| {
         let report = case.repair_report.as_ref();
         report.is_some_and(|it| it.outcome.code.as_deref() == Some(AWAITING_APPROVAL))
     });
     let awaited = Vec::from_iter(awaited);
-    let repairs = counted(awaited.len(), "repair", "repairs");
-    let worth = describe_worth(&awaited);
-    (!awaited.is_empty()).then(|| format!("An approver has to decide about {repairs}{worth}."))
+    if !awaited.is_empty() {
+        let repairs = counted(awaited.len(), "repair", "repairs");
+        let worth = describe_worth(&awaited);
+        let line = format!("An approver has to decide about {repairs}{worth}.");
+        news.unfinished.push(line);
+        news.subjects.push("approval".to_owned());
+        news.count += awaited.len() as u64;
+    }
 }
 
 fn describe_unlisted(kind: &str, state: UnlistedState<'_>, mut cases: Vec<&SagaCase>) -> String {
