@@ -180,11 +180,16 @@ async fn find_advises_on_the_dead_letter_that_needs_a_person(db: TestDatabase) {
 
 #[suite::test]
 fn config_check_warns_about_every_profile() {
-    let config = "[profile.eu]\nurl = 'postgresql://db.example/a'\nenvironment = 'prod-eu'";
+    let config = "[profile.eu]\nurl = 'postgresql://db.example/a'\n\
+                  [[classify]]\nname = 'r'\nsignature = '0123456789abcdef'\nverdict = 'compensate'";
     for flags in [&[][..], &["--profile", "eu"]] {
         let check = Whizbang::without_database().config(config);
         let check = check.args(["config", "check"]).args(flags).run();
-        assert_eq!(check.stdout.matches("looks like production").count(), 1);
+        assert_eq!(
+            check.stdout.matches("no job refunds").count(),
+            1,
+            "{check:?}"
+        );
     }
 }
 

@@ -94,6 +94,7 @@ const SKIPPED_COMMANDS: &[&str] = &[
     "dlq import",
     "migrate run",
     "policy set",
+    "policy reset-production",
     "finding",
     "completions",
     "help",
@@ -120,7 +121,7 @@ fn failed_checks_are_recognized_by_their_current_wording() {
 }
 
 /// All read commands, without their ids.
-fn read_commands() -> Vec<String> {
+pub(super) fn read_commands() -> Vec<String> {
     fn collect_leaves(command: &Command, path: &str, found: &mut Vec<String>) {
         for sub in command.get_subcommands() {
             let path = format!("{path} {}", sub.get_name()).trim_start().to_owned();

@@ -157,7 +157,7 @@ fn a_message_that_a_repair_holds_has_not_failed_again() {
     let operation = replayed["summary"]["operation_id"].as_str().unwrap();
 
     let saga = run(&demo, "saga show 8c35bd97 -o ids").stdout;
-    let compensate = format!("saga compensate {} --reason r --yes", saga.trim());
+    let compensate = format!("saga compensate {} --again --reason r --yes", saga.trim());
     run(&demo, &compensate).expect_status(0);
 
     let outcomes = text_of(&run(
@@ -180,8 +180,9 @@ fn a_compensation_says_what_it_cancels_and_what_must_not_run_afterwards() {
     assert!(preview.contains("could still finish"), "{preview}");
     run(&demo, "undo --max-items 999 --reason r --yes").expect_status(0);
 
+    // The undo has released the saga's dead letter.
     let program = demo.command(&["--profile", "demo", "saga", "compensate", "8c35bd97"]);
-    let mut repair = program.spawn_on_terminal();
+    let mut repair = program.args(["--again"]).spawn_on_terminal();
     repair.expect("The saga's CapturePayment");
     repair.expect("Reason");
     repair.send_line("r");

@@ -3,7 +3,9 @@
 use serde_json::Value;
 
 use super::{Team, create_role};
-use crate::saga::repair::{database_with_checkout, repair_operations, sql_compensation_config};
+use crate::saga::repair::{
+    database_with_checkout, repair_operations, sql_compensation_config, with_job_keys,
+};
 use crate::support::command::{Output, Whizbang};
 use crate::support::screens::Screens;
 
@@ -212,9 +214,8 @@ async fn an_approver_is_told_that_the_plan_is_out_of_date() {
 #[suite::test]
 async fn a_job_shows_the_details_and_replaces_its_plan_if_they_change() {
     let (mut team, _) = team_with_details("PAID", "sum(amount) AS captured").await;
-    team.config = team
-        .config
-        .replace("settle =", "repair = 'compensate'\nsettle =");
+    team.config =
+        with_job_keys(&team.config).replace("settle =", "repair = 'compensate'\nsettle =");
     team.db
         .execute("INSERT INTO whizbang_operator.policy VALUES ('reconcile', 'any', 0)")
         .await;
@@ -239,9 +240,8 @@ async fn a_job_shows_the_details_and_replaces_its_plan_if_they_change() {
 #[suite::test]
 async fn a_change_during_the_prompt_of_a_job_is_not_taken_for_noise() {
     let (mut team, _) = team_with_details("PAID", "max(dispute) AS dispute").await;
-    team.config = team
-        .config
-        .replace("settle =", "repair = 'compensate'\nsettle =");
+    team.config =
+        with_job_keys(&team.config).replace("settle =", "repair = 'compensate'\nsettle =");
     let job = operator(&team, &["reconcile", "checkout", "--apply"]);
 
     let mut prompt = job.spawn_on_terminal();

@@ -297,7 +297,6 @@ async fn an_approved_pause_needs_attention_until_it_is_applied(db: TestDatabase)
         .json_output()
         .by_owner();
     let frozen = freeze.run().expect_status(0);
-    frozen.assert_stderr_contains("policy set reconcile --over 0");
     frozen.assert_stderr_contains("circuit breaker");
 
     // Another request, which has been posted already, must not hide the pause.

@@ -32,7 +32,7 @@ queries! {
             WHERE n.nspname = 'whizbang_operator' AND entry.grantee NOT IN (0, p.proowner)
         )
         SELECT pg_get_userbyid(guarded.grantee)::text AS role,
-               format('REVOKE ALL ON FUNCTION %s FROM %s;',
+               format('REVOKE ALL ON FUNCTION %s FROM %s',
                       string_agg(guarded.signature || ', ' || witness.signature, ', ' ORDER BY guarded.proname),
                       guarded.grantee::regrole) AS revoke_statement
         FROM granted AS guarded
