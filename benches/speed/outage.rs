@@ -102,7 +102,7 @@ fn measure_shape(
         let flags = ["--yes", "--reason", "bench", "--max-items", "10000000"];
         measurements.push(measure(bench, command, &flags));
         // The next operation is then missing from the statistics, as it is on a real server.
-        bench.query(DATABASE, "ANALYZE whizbang_operator.items");
+        bench.query(DATABASE, "ANALYZE whizbang_operator.all_items");
     }
     measurements
 }

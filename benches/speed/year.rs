@@ -48,7 +48,7 @@ pub fn run() {
             &format!("CALL run_quietly({RUNS_BETWEEN_VACUUMS})"),
         );
         let tables =
-            ["operations", "items", "jobs"].map(|name| format!("whizbang_operator.{name}"));
+            ["operations", "all_items", "jobs"].map(|name| format!("whizbang_operator.{name}"));
         bench.query("quiet", &format!("VACUUM {}", tables.join(", ")));
     }
     let size = measure_size(&bench, "quiet");

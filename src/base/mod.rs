@@ -1,6 +1,7 @@
 //! General-purpose utilities for time, text, ids, JSON and amounts.
 
 pub mod amount;
+pub mod csv;
 pub mod cursor;
 pub mod duration;
 pub mod glob;

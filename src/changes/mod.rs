@@ -188,7 +188,7 @@ pub async fn apply_as_part(
         actor: context.actor()?,
         selection: json!({"ids": ids.len()}),
         parameters: verb.parameters(),
-        argv: context.argv.clone(),
+        argv: context.recorded_argv(),
         requested_ids: ids.iter().map(Uuid::to_string).collect(),
         ..parent.clone()
     };
@@ -222,7 +222,7 @@ pub fn new_operation_spec(
         ticket: action_reason.ticket.clone(),
         selection: json!({}),
         parameters: json!({}),
-        argv: context.argv.clone(),
+        argv: context.recorded_argv(),
         requested_ids: Vec::new(),
     })
 }

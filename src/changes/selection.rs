@@ -41,20 +41,20 @@ pub trait ItemFilter: Args {
     /// The value of `--table` for the audit log.
     fn recorded_tables(&self) -> Value;
 
-    /// The whole filter for the audit log, with `--where` conditions redacted.
+    /// The whole filter for the audit log, redacted like its command line.
     fn to_audit_json(&self, settings: &Settings) -> Map<String, Value> {
         let mut recorded = self.conditions_by_flag();
-        if let Some(Value::Array(conditions)) = recorded.get_mut("where") {
-            let texts: Vec<String> = conditions
-                .iter()
-                .filter_map(Value::as_str)
-                .map(str::to_owned)
-                .collect();
-
-            *conditions = redact_argv(&texts, &settings.redactor())
-                .into_iter()
-                .map(Value::from)
-                .collect();
+        let redactor = settings.redactor();
+        for condition in recorded.values_mut() {
+            let values = match condition {
+                Value::Array(values) => values.as_mut_slice(),
+                value => std::slice::from_mut(value),
+            };
+            for value in values {
+                if let Value::String(text) = value {
+                    *text = redact_argv(std::slice::from_ref(text), &redactor).concat();
+                }
+            }
         }
 
         if !self.tables().is_empty() {

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::error_text::{headline, is_about_earlier_message};
+use super::error_text::{is_about_earlier_message, unredacted_headline};
 use super::failure_reason::FailureReason;
 use super::judgement::ErrorCause;
 use super::signature::ErrorSignature;
@@ -54,7 +54,7 @@ pub struct Receiver {
 
 impl Receiver {
     pub fn new(name: Option<&str>, error: &str) -> Self {
-        let headline = headline(error);
+        let headline = unredacted_headline(error);
         let words = headline.split(|c: char| c.is_whitespace() || "()'\",".contains(c));
         // A quoted value with digits is more likely an id than the name of a queue or a bucket.
         let quoted = headline.split('\'').skip(1).step_by(2);

@@ -9,6 +9,7 @@ use uuid::Uuid;
 use super::exclusion::{ExclusionKind, Exclusions};
 use super::failure_reason::FailureReason;
 use super::judgement::{ClassFilter, Judge, Judgement};
+use super::redact::REDACTED;
 use super::signature::GroupSelector;
 use super::status_filter::StatusFilter;
 use super::tables::{SourceTable, WorkTable};
@@ -79,7 +80,9 @@ impl MessageFilter {
         let may_be_escaped = |c: char| c.is_alphabetic() && !c.is_ascii();
         let error_text = self.error_contains.concat();
 
-        if error_text.contains(may_be_escaped) {
+        if error_text.contains(REDACTED) {
+            Some("Filters match the stored error. Leave out `[redacted]`, or see it with `--raw`.")
+        } else if error_text.contains(may_be_escaped) {
             Some(
                 "An error may store a letter such as ü as \\u00FC. `whizbang find` searches for \
                  both forms.",

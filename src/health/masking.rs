@@ -18,12 +18,11 @@ pub(super) fn quote_error(error: &str, options: &CheckOptions) -> String {
     }
 
     // RabbitMQ's reason comes so late in its error that it would be cut off.
-    let error = options.redactor.redact_text(error);
-    let brief = brief_headline(&error);
+    let brief = brief_headline(error);
     if brief.starts_with(AMQP_PREFIX) {
         shorten(&brief)
     } else {
-        shorten(&headline(&error))
+        shorten(&headline(error))
     }
 }
 

@@ -241,7 +241,7 @@ impl Notifier<'_> {
             let endpoint = webhook.resolve_endpoint(env)?;
             let body = message::render_body(webhook.format(), alert, event);
             let policy = post::RetryPolicy::for_alert(alert, event);
-            post::post(&endpoint, &body, not_before, policy)
+            post::post(&endpoint, env, &body, not_before, policy)
         };
 
         let result = send();

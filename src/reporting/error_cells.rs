@@ -1,9 +1,9 @@
-//! Puts error texts into reports. People see an error's headline, and scripts get the form of it
-//! that the field documents.
+//! Puts error texts into reports, without their secrets. People see an error's headline, and
+//! scripts get the form of it that the field documents.
 
 use crate::base::text::{first_chars, first_line, truncate_width};
 use crate::domain::error_activity::ActivitySummary;
-use crate::domain::error_text::{brief_headline, headline};
+use crate::domain::error_text::{ShownError, headline};
 use crate::domain::signature::{ErrorGroupKey, GroupSelector};
 use crate::domain::signature::{normalize_error, signature};
 use crate::output::format::{Cell, Column, ColumnLookup, Layout, Text, Tone, short_error};
@@ -35,35 +35,37 @@ pub fn activity_text(evidence: ActivitySummary) -> Text {
 }
 
 /// The part of an error that a field holds.
-pub fn truncate_error(error: &str) -> &str {
+pub fn field_text(error: &str) -> String {
+    truncate_error(ShownError::new(error).text()).to_owned()
+}
+
+fn truncate_error(error: &str) -> &str {
     first_chars(error, MAX_FIELD_CHARS)
 }
 
 /// A cell whose value is the beginning of the error.
 pub fn error_cell(error: Option<&str>) -> Cell {
-    error
-        .map(|error| summarize(error, truncate_error(error)))
-        .into()
+    error.map(|error| summarize(error, truncate_error)).into()
 }
 
 /// A cell whose value is the first line of the error.
 pub fn first_line_cell(error: Option<&str>) -> Cell {
     error
-        .map(|error| summarize(error, first_line(truncate_error(error))))
+        .map(|error| summarize(error, |text| first_line(truncate_error(text))))
         .into()
 }
 
 /// A cell for a group of errors, whose value is what they have in common with `example`.
 pub fn group_error_cell(example: Option<&str>) -> Cell {
-    let example = example.unwrap_or_default();
-    let pattern = normalize_error(example);
+    let example = ShownError::new(example.unwrap_or_default());
+    let pattern = normalize_error(example.text());
     if pattern.is_empty() {
         return Cell::None;
     }
 
     Cell::Summarized {
         value: pattern,
-        summary: truncate_width(&brief_headline(example), EXAMPLE_WIDTH).into_owned(),
+        summary: truncate_width(&example.brief_headline(), EXAMPLE_WIDTH).into_owned(),
     }
 }
 
@@ -79,10 +81,11 @@ pub fn short_headline(error: &str) -> String {
     short_error(&headline(error)).to_owned()
 }
 
-fn summarize(error: &str, value: &str) -> Cell {
+fn summarize(error: &str, select_value: fn(&str) -> &str) -> Cell {
+    let error = ShownError::new(error);
     Cell::Summarized {
-        value: value.to_owned(),
-        summary: brief_headline(error),
+        value: select_value(error.text()).to_owned(),
+        summary: error.brief_headline(),
     }
 }
 

@@ -10,6 +10,5 @@ pub mod other_ids;
 pub mod partial_reads;
 pub mod payload;
 pub mod payload_columns;
-pub mod service_boundary;
 pub mod verdicts;
 pub mod view_log;

@@ -17,7 +17,7 @@ pub struct PayloadArgs {
     /// Show the message body with sensitive values redacted
     #[arg(long)]
     pub payload: bool,
-    /// Show the message body as stored, including secrets
+    /// Show the message body and the error as stored, including secrets
     #[arg(long, conflicts_with = "payload")]
     pub raw: bool,
     /// The reason, for the audit log.

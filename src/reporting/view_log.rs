@@ -157,7 +157,7 @@ fn build_spec(
         ticket: reason.ticket.clone(),
         selection,
         parameters: json!({}),
-        argv: context.argv.clone(),
+        argv: context.recorded_argv(),
         requested_ids: Vec::new(),
     })
 }

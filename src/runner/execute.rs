@@ -12,7 +12,7 @@ use crate::changes::{print_follow_up, report};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::consent::PriorConsent;
 use crate::domain::operation::OperationState;
-use crate::domain::redact::command_line::redact_argv;
+use crate::domain::redact::command_line::hide_passwords;
 use crate::domain::request::{RequestState, RunnerSubmission};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::catalog::CommandEffect;
@@ -181,7 +181,7 @@ impl RequestAttempt {
                 return Err(validate::record_refusal(context, words, refusal).await);
             }
         };
-        context.argv = redact_argv(&invocation.to_argv(), &context.settings.redactor());
+        context.argv = hide_passwords(&invocation.to_argv());
 
         if let Some(operation) = operation
             && self.is_continuation

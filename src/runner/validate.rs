@@ -9,7 +9,7 @@ use crate::changes::new_operation_spec;
 use crate::changes::request::unrequestable_error;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::operation::OperationState;
-use crate::domain::redact::command_line::redact_argv;
+use crate::domain::redact::command_line::hide_passwords;
 use crate::domain::request::{MAX_REQUEST_WORDS, find_unrequestable, without_local_flags};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ActionReason;
@@ -127,7 +127,7 @@ async fn try_record_refusal(
         .iter()
         .take(MAX_RECORDED_WORDS)
         .map(|word| shorten(word));
-    context.argv = redact_argv(&with_program_name(words), &redactor);
+    context.argv = hide_passwords(&with_program_name(words));
 
     let reason = ActionReason {
         reason: "the runner refused the request".to_owned(),

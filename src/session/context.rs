@@ -10,6 +10,7 @@ use crate::domain::change::Actor;
 use crate::domain::consent::PriorConsent;
 use crate::domain::invariant::{BuiltInInvariant, Invariant};
 use crate::domain::postponement::{Operator, OperatorRole};
+use crate::domain::redact::command_line::redact_argv;
 use crate::domain::redact::redact_credentials;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
@@ -31,7 +32,7 @@ pub struct Context<'a> {
     pub store: Store,
     pub globals: GlobalArgs,
     pub env: Env,
-    /// The command line after redaction, for the audit log.
+    /// The command line, without passwords.
     pub argv: Vec<String>,
     /// Whether `WHIZBANG_NOW` fixes the clock, which is otherwise taken from the server.
     pub clock_is_fixed: bool,
@@ -64,6 +65,11 @@ pub struct DelegatedChange {
 }
 
 impl Context<'_> {
+    /// The command line for the audit log, from which nothing can be erased.
+    pub fn recorded_argv(&self) -> Vec<String> {
+        redact_argv(&self.argv, &self.settings.redactor())
+    }
+
     /// Makes a context that prints to another console, and moves this context's connection into it.
     pub fn with_console<'c>(&mut self, console: &'c mut Console) -> Context<'c> {
         let unconnected = self.store.new_connection();

@@ -76,7 +76,7 @@ pub mod service;
 
 pub use operator::audited::{OperationResult, TxDecision, TxResult};
 pub use postgres::cancel::cancel;
-pub use postgres::catalog::{Capabilities, ServiceBoundary};
+pub use postgres::catalog::Capabilities;
 pub use postgres::change::{AuditedTx, CommitMode, OperationSpec};
 pub use postgres::connect::open as open_connection;
 pub use postgres::depth::ReadDepth;

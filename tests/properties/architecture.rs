@@ -501,7 +501,6 @@ fn calls_a_change(sql: &str) -> bool {
 fn sql_is_written_only_in_declarations() {
     // Advice and scripts for a DBA are printed, never run.
     let printed = [
-        "store/operator/service_boundary",
         "store/operator/migrate/plan",
         "store/service/schema/privileges",
         "commands/doctor/",

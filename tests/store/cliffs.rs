@@ -64,7 +64,7 @@ async fn select(db: &TestDatabase, values: &str) -> String {
 async fn record(db: &TestDatabase, action: &str, messages: &str) -> Uuid {
     let id = Uuid::now_v7();
     db.execute(&format!(
-        "ALTER TABLE whizbang_operator.items SET (autovacuum_enabled = off);
+        "ALTER TABLE whizbang_operator.all_items SET (autovacuum_enabled = off);
          INSERT INTO whizbang_operator.operations (operation_id, action, service, actor, os_user,
              host, reason, tool_version, era, selection)
          VALUES ('{id}', '{action}', '{SCHEMA}', 'a', 'a', 'h', 'r', '1', 'E',
@@ -199,7 +199,7 @@ async fn held_rows_are_not_compared_with_each_other(db: TestDatabase) {
 async fn a_promote_needs_no_statistics_about_its_own_items(db: TestDatabase) {
     outage::fill(&db, "failing");
     record(&db, "park", "message_id, stream_id FROM wh_outbox").await;
-    db.execute("ANALYZE whizbang_operator.items").await;
+    db.execute("ANALYZE whizbang_operator.all_items").await;
 
     let values = values![
         "operation" => record(&db, "promote", "source_id, stream_id FROM wh_dead_letters").await,
@@ -217,7 +217,7 @@ async fn a_stream_that_fills_the_audit_log_is_read_once(db: TestDatabase) {
         &format!("message_id, stream_id {}", in_hot_stream()),
     )
     .await;
-    db.execute("ANALYZE whizbang_operator.items").await;
+    db.execute("ANALYZE whizbang_operator.all_items").await;
 
     let ids = select(&db, &format!("message_id {} LIMIT 500", in_hot_stream())).await;
     assert_reads_at_most(&db, ROWS, "waits::RELEASES", values!["ids" => ids]).await;
@@ -255,7 +255,7 @@ async fn the_rows_of_a_parked_stream_are_chosen_without_statistics(db: TestDatab
     db.execute(
         "ANALYZE whizbang_operator.operations;
          UPDATE pg_class SET reltuples = 0, relpages = 1
-         WHERE oid = 'whizbang_operator.items'::regclass",
+         WHERE oid = 'whizbang_operator.all_items'::regclass",
     )
     .await;
 

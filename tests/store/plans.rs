@@ -423,7 +423,7 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
         .await;
     let tables = [
-        "items",
+        "all_items",
         "members",
         "wh_dead_letters",
         "wh_event_store",
@@ -454,7 +454,7 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
 /// to do that while it still takes the audit log for empty.
 #[suite::test(quick, each_era(B, C, D, S, EPlus))]
 async fn outcomes_look_up_the_other_changes_of_each_message(db: TestDatabase) {
-    db.execute("ANALYZE whizbang_operator.operations, whizbang_operator.items")
+    db.execute("ANALYZE whizbang_operator.operations, whizbang_operator.all_items")
         .await;
     fill_for_an_operation(&db).await;
     let operation: Uuid = db

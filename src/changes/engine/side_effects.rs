@@ -4,7 +4,7 @@
 use serde_json::{Value, json};
 
 use crate::domain::audit_record::SharedFields;
-use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::objection::Warning;
 use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
@@ -24,7 +24,11 @@ pub(super) async fn observe(
     let before = TableWrites::read(tx).await?;
     let mut outcomes = write(tx).await?;
 
-    let written = TableWrites::read(tx).await?.tables_written_since(&before);
+    let mut written = TableWrites::read(tx).await?.tables_written_since(&before);
+    if let (Some(tables), ChangeAction::Erase) = (&mut written, tx.action()) {
+        // An erasure deletes the old copies of dead letters on purpose.
+        tables.retain(|table| table != "public.wh_dead_letters");
+    }
     if written.as_ref().is_some_and(Vec::is_empty) {
         return Ok(outcomes);
     }

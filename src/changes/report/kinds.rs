@@ -5,6 +5,7 @@ use uuid::Uuid;
 
 use crate::changes::engine::preview::PlanGroup;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget};
+use crate::domain::redact::redact_row;
 use crate::output::format::{Cell, Column, Field, ReportKind, ReportShape};
 use crate::store::operator::bulk::ResultGroup;
 
@@ -77,7 +78,7 @@ const ITEM_COLUMNS: &[Field<ChangeItemRow>] = &[
         .wide_only()
         .with_cell(|item| match &item.outcome.after {
             Value::Null => Cell::None,
-            after => Cell::Json(after.clone()),
+            after => Cell::Json(redact_row(after.clone())),
         }),
     Column::new(
         "warnings",

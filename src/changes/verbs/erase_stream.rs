@@ -1,6 +1,8 @@
 //! The rules of `stream erase`, which deletes the dead letters and saved rows of purged streams.
 //! The items are streams rather than messages.
 
+use std::collections::BTreeMap;
+
 use serde_json::json;
 use uuid::Uuid;
 
@@ -13,12 +15,12 @@ use crate::domain::tables::ItemTable;
 use crate::error::Result;
 use crate::store::operator::erasure::{self, StreamLeftovers};
 use crate::store::service::writes::purges;
-use crate::store::{AuditedTx, ReadTx};
+use crate::store::{AuditedTx, Capabilities, ReadTx};
 
 pub struct EraseStreamVerb;
 
 impl Verb for EraseStreamVerb {
-    type Facts = ();
+    type Facts = StreamLeftovers;
     type Prefetched = ();
 
     fn action(&self) -> ChangeAction {
@@ -33,30 +35,23 @@ impl Verb for EraseStreamVerb {
         &self,
         tx: &mut ReadTx<'_>,
         batch: ItemBatch<'_>,
-    ) -> Result<Vec<PlannedItem<()>>> {
+    ) -> Result<Vec<PlannedItem<StreamLeftovers>>> {
         tx.capabilities().require_erasure()?;
         let purged_streams = erasure::count_leftovers(tx, Some(batch.ids)).await?;
-
-        let mut warnings = vec![Warning::general(
-            "This can't be undone, and no copy is kept. Ids, reasons and command lines remain in \
-             the audit log.",
-        )];
-        if tx.capabilities().dead_letters_left_in_public {
-            warnings.push(Warning::general(
-                "Old copies of dead letters in public.wh_dead_letters are not deleted.",
-            ));
-        }
 
         let planned = batch.ids.iter().map(|&stream| {
             let leftovers = purged_streams
                 .iter()
                 .find(|leftovers| leftovers.stream_id == stream);
-            plan_stream(stream, leftovers, &warnings)
+            plan_stream(stream, leftovers.copied(), tx.capabilities())
         });
         Ok(planned.collect())
     }
 
-    fn makes_runnable<'i>(&self, _: &'i PlannedItem<()>) -> Option<RunnableMessage<'i>> {
+    fn makes_runnable<'i>(
+        &self,
+        _: &'i PlannedItem<StreamLeftovers>,
+    ) -> Option<RunnableMessage<'i>> {
         None
     }
 
@@ -73,21 +68,37 @@ impl Verb for EraseStreamVerb {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &PlannedItem<()>)],
+        items: &[(i32, &PlannedItem<StreamLeftovers>)],
     ) -> Result<Vec<ItemOutcome>> {
         let streams: Vec<Uuid> = items.iter().map(|(_, item)| item.requested_id).collect();
         // Delete the dead letters first. That waits for any change that has locked one of them, so
         // the row that such a change saves is committed in time to be erased too.
         let dead_letter_counts = purges::erase(tx, &streams).await?;
+        let with_old_copies: Vec<Uuid> = items
+            .iter()
+            .filter(|(_, item)| item.facts.is_some_and(|it| it.old_copies > 0))
+            .map(|(_, item)| item.requested_id)
+            .collect();
+        let old_copy_counts = purges::erase_old_copies(tx, &with_old_copies).await?;
         let saved_row_counts = erasure::erase_saved_rows(tx, &streams).await?;
 
-        let outcome = |(_, item): &(i32, &PlannedItem<()>)| {
-            let stream = &item.requested_id;
-            let dead_letters = dead_letter_counts.get(stream).copied().unwrap_or_default();
-            let saved_rows = saved_row_counts.get(stream).copied().unwrap_or_default();
-            let after = json!({"dead_letters": dead_letters, "saved_rows": saved_rows});
+        let outcome = |(_, item): &(i32, &PlannedItem<StreamLeftovers>)| {
+            let stream_id = item.requested_id;
+            let count = |counts: &BTreeMap<Uuid, i64>| counts.get(&stream_id).copied().unwrap_or(0);
+            let erased = StreamLeftovers {
+                stream_id,
+                dead_letters: count(&dead_letter_counts),
+                saved_rows: count(&saved_row_counts),
+                old_copies: count(&old_copy_counts),
+            };
+
+            let mut after =
+                json!({"dead_letters": erased.dead_letters, "saved_rows": erased.saved_rows});
+            if erased.old_copies > 0 {
+                after["old_copies"] = erased.old_copies.into();
+            }
             ItemOutcome {
-                effects: vec![describe_effect(dead_letters, saved_rows)],
+                effects: describe_effects(erased),
                 ..done(item, after)
             }
         };
@@ -99,9 +110,9 @@ impl Verb for EraseStreamVerb {
 /// Plans the erasure of one stream. `leftovers` is `None` if the stream has not been purged.
 fn plan_stream(
     stream: Uuid,
-    leftovers: Option<&StreamLeftovers>,
-    warnings: &[Warning],
-) -> PlannedItem<()> {
+    leftovers: Option<StreamLeftovers>,
+    capabilities: &Capabilities,
+) -> PlannedItem<StreamLeftovers> {
     let mut item = PlannedItem {
         requested_id: stream,
         target: Some(ItemTarget {
@@ -113,10 +124,10 @@ fn plan_stream(
         warnings: Vec::new(),
         objections: Vec::new(),
         effects: Vec::new(),
-        facts: Some(()),
+        facts: leftovers,
     };
 
-    let Some(leftovers) = leftovers else {
+    let Some(mut leftovers) = leftovers else {
         item.objections.push(Objection::new(
             ObjectionCode::NotPurged,
             "The stream has not been purged. Run `streams purge` in the library's .NET tool first.",
@@ -124,25 +135,49 @@ fn plan_stream(
         return item;
     };
 
-    item.effects = vec![describe_effect(
-        leftovers.dead_letters,
-        leftovers.saved_rows,
-    )];
-    if leftovers.dead_letters == 0 && leftovers.saved_rows == 0 {
-        let message = "the stream has nothing left to erase";
-        item.objections
-            .push(Objection::new(ObjectionCode::Erased, message));
-    } else {
-        item.warnings = warnings.to_vec();
+    let keeps_copies = leftovers.old_copies > 0 && !capabilities.has_unused_old_dead_letters();
+    if !leftovers.can_be_erased(capabilities) {
+        item.objections.push(if keeps_copies {
+            let message = "Only old copies are left, in a table that another service uses.";
+            Objection::new(ObjectionCode::OldCopiesInUse, message)
+        } else {
+            Objection::new(
+                ObjectionCode::Erased,
+                "the stream has nothing left to erase",
+            )
+        });
+        return item;
     }
+
+    item.warnings.push(Warning::general(
+        "This can't be undone, and no copy is kept. Ids, reasons, notes and command lines remain \
+         in the audit log.",
+    ));
+    if keeps_copies {
+        leftovers.old_copies = 0;
+        item.warnings = vec![Warning::general(
+            "This can't be undone. Old copies stay in public.wh_dead_letters, because another \
+             service uses that table.",
+        )];
+    }
+    item.effects = describe_effects(leftovers);
     item
 }
 
-fn describe_effect(dead_letters: i64, saved_rows: i64) -> Effect {
-    let dead_letters = counted(dead_letters, "dead letter", "dead letters");
-    let saved_rows = counted(saved_rows, "saved row", "saved rows");
-    Effect::risk(
+fn describe_effects(erased: StreamLeftovers) -> Vec<Effect> {
+    let dead_letters = counted(erased.dead_letters, "dead letter", "dead letters");
+    let saved_rows = counted(erased.saved_rows, "saved row", "saved rows");
+    let mut effects = vec![Effect::risk(
         format!("This deletes {dead_letters} and {saved_rows}."),
         "This deletes their dead letters and saved rows.",
-    )
+    )];
+
+    if erased.old_copies > 0 {
+        let copies = counted(erased.old_copies, "old copy", "old copies");
+        effects.push(Effect::risk(
+            format!("It also deletes {copies} in public.wh_dead_letters."),
+            "It also deletes their old copies in public.wh_dead_letters.",
+        ));
+    }
+    effects
 }

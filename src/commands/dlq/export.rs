@@ -21,7 +21,7 @@ use crate::reporting::view_log::{self, ViewReasonArgs};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters;
-use crate::store::service::dead_letters::copies::{self, CopyFormat, ExportCursor, write_csv_line};
+use crate::store::service::dead_letters::copies::{self, CopyFormat, ExportCursor};
 use crate::store::service::filters::verdict_filter::AdmittedRows;
 
 #[derive(Args, Clone, Debug)]
@@ -29,8 +29,9 @@ use crate::store::service::filters::verdict_filter::AdmittedRows;
     after_long_help = "Exports every column of the table, oldest dead letter first, as one JSON \
                        object per line or as CSV with `-o csv`. Use `whizbang dlq import` to load \
                        the file again.\n\nMessage bodies are exported as stored, including any \
-                       secrets. CSV values are also written as stored, even those that a \
-                       spreadsheet would run as a formula."
+                       secrets. In CSV, text that a spreadsheet would run as a formula gets an \
+                       apostrophe, and the extra column `formulas_escaped` tells the import to \
+                       remove it. Use --exact for psql's \\copy."
 )]
 pub struct DlqExportArgs {
     /// IDs of dead letters or their messages; `-` reads IDs from standard input. Defaults to every
@@ -54,9 +55,10 @@ impl DlqExportArgs {
     /// them.
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
         self.to.take_if(|path| path.as_os_str() == "-");
+        let is_exact = context.console.layout().exact_csv;
         let format = match context.console.layout().format {
             Format::Table | Format::Ndjson => CopyFormat::Ndjson,
-            Format::Csv => CopyFormat::Csv,
+            Format::Csv => CopyFormat::Csv { is_exact },
             Format::Json | Format::Ids | Format::Markdown => {
                 return Err(Error::usage("exports only support ndjson and csv")
                     .hint("use `-o ndjson` or `-o csv`"));
@@ -127,7 +129,7 @@ impl DlqExportArgs {
         let letters = counted(count, "dead letter", "dead letters");
         let format_name = match format {
             CopyFormat::Ndjson => "NDJSON",
-            CopyFormat::Csv => "CSV",
+            CopyFormat::Csv { .. } => "CSV",
         };
         let note = match &self.to {
             Some(path) => format!("Exported {letters} to {} as {format_name}.", path.display()),
@@ -136,7 +138,9 @@ impl DlqExportArgs {
         context.console.note(&note);
 
         let extension = self.to.as_ref().and_then(|path| path.extension());
-        if format != CopyFormat::Csv && extension.is_some_and(|it| it.eq_ignore_ascii_case("csv")) {
+        if format == CopyFormat::Ndjson
+            && extension.is_some_and(|it| it.eq_ignore_ascii_case("csv"))
+        {
             context
                 .console
                 .warn("the file's name doesn't choose its format; for CSV, add `-o csv`");
@@ -192,8 +196,11 @@ impl ExportSource {
         file: &mut Option<AtomicFile>,
         expected: Option<u64>,
     ) -> Result<u64> {
-        if self.format == CopyFormat::Csv {
-            let header = fetch_csv_header(context).await?;
+        if let CopyFormat::Csv { is_exact } = self.format {
+            let header = context
+                .store
+                .read(async |tx| copies::fetch_csv_header(tx, is_exact).await)
+                .await?;
             write_output(context, file, &header)?;
         }
 
@@ -241,18 +248,6 @@ fn write_output(
         Some(file) => file.write(text),
         None => context.console.print(text),
     }
-}
-
-async fn fetch_csv_header(context: &mut Context<'_>) -> Result<String> {
-    let columns = context
-        .store
-        .read(async |tx| copies::list_columns(tx).await)
-        .await?;
-    let names = columns.iter().map(|column| Some(column.name.as_str()));
-
-    let mut header = String::new();
-    write_csv_line(names, &mut header);
-    Ok(header)
 }
 
 /// The dead letters that the command line selects.

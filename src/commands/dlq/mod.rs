@@ -78,7 +78,7 @@ pub enum DlqCommand {
     Sweep(sweep::DlqSweepArgs),
     /// Release dead letters the service holds for an error
     ReleaseCohort(release_cohort::DlqReleaseCohortArgs),
-    /// Delete old dead letters that were recovered or given up
+    /// Delete old recovered or given-up dead letters; the audit log keeps copies
     Purge(purge::DlqPurgeArgs),
     /// Restore dead letters deleted by `dlq purge`
     Restore(restore::DlqRestoreArgs),

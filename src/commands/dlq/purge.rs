@@ -19,12 +19,17 @@ use crate::session::context::Context;
 use crate::store::operator::bulk::MemberSelection;
 
 #[derive(Args, Clone, Debug)]
+#[command(
+    after_long_help = "The audit log keeps a copy of each purged dead letter, with its body, so \
+                       that `dlq restore` can bring it back. The copy stays for the period of \
+                       --keep, and then until `audit prune` deletes it."
+)]
 pub struct DlqPurgeArgs {
-    #[command(flatten)]
-    filter: DeadLetterFilterArgs,
-    /// How long purged dead letters can be restored with `dlq restore`
+    /// How long `audit prune` must leave the copies that `dlq restore` needs
     #[arg(long, value_name = "DURATION", default_value = "30d", value_parser = parse_duration)]
     keep: Duration,
+    #[command(flatten)]
+    filter: DeadLetterFilterArgs,
     #[command(flatten)]
     bulk: BulkArgs,
     #[command(flatten)]

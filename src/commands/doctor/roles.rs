@@ -12,7 +12,7 @@ use crate::store::ReadTx;
 use crate::store::service::schema::privileges::holders::{
     self, AbilityHolder, EventStoreUpdater, PrivilegeBasis, RoleAbility,
 };
-use crate::store::service::schema::privileges::private_functions;
+use crate::store::service::schema::privileges::{private_functions, saved_rows};
 
 /// How many names a finding on the default screen lists.
 const MAX_NAMES: usize = 3;
@@ -68,8 +68,19 @@ pub(super) async fn check_blanket_grants(tx: &mut ReadTx<'_>) -> Result<Option<D
                   or request, then apply `whizbang migrate grants` for it:";
     let finding = DoctorFinding::warning("default-privileges", text)
         .with_remedy(remedy)
-        .with_code(grants.into_iter().map(|grant| grant.revoke_statement));
+        .with_code(grants.into_iter().map(|grant| grant.revoke_statement + ";"));
     Ok(Some(finding))
+}
+
+/// Reports the roles that see too many saved rows, or too few for a backup.
+pub(super) async fn check_saved_rows(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
+    let roles = saved_rows::list_misfit_roles(tx).await?;
+    let findings = roles.iter().map(|role| {
+        DoctorFinding::warning("service-boundary", role.describe())
+            .with_remedy("unless that is intended, run this as the owner of the audit log:")
+            .with_code([role.remedy()])
+    });
+    Ok(findings.collect())
 }
 
 fn list_finding(holders: &[AbilityHolder], ability: RoleAbility) -> DoctorFinding {

@@ -7,17 +7,14 @@ use serde_json::json;
 
 use super::finding::{DoctorFinding, DoctorStatus, KIND, recover_from_error};
 use super::{locks, roles, screen, server, service};
-use crate::base::sentences::as_clause;
 use crate::base::text::counted;
 use crate::domain::scope::ServiceScope;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::Summary;
-use crate::reporting::service_boundary::BoundaryAdvice;
 use crate::session::context::Context;
 use crate::settings::{ConfigRisk, list_risks};
 use crate::store::LOCK_TIMEOUT_HINT;
-use crate::store::operator::service_boundary::{self, AuditLogSharing};
 use crate::store::operator::{audit, migrate};
 use crate::store::service::schema::capabilities::migration_hint;
 
@@ -45,8 +42,7 @@ impl DoctorArgs {
             .read_without_service(async |tx| {
                 let mut findings = vec![check_operator_schema(&migrate::fetch_status(tx).await?)];
                 findings.extend(audit::fetch_size(tx).await?.map(describe_size));
-                let sharing = service_boundary::fetch_sharing(tx).await?;
-                findings.extend(sharing.as_ref().map(check_service_boundary));
+                findings.extend(roles::check_saved_rows(tx).await?);
                 findings.extend(roles::check_private_functions(tx).await?);
                 findings.extend(roles::check_blanket_grants(tx).await?);
                 Ok(findings)
@@ -164,18 +160,4 @@ fn describe_size(bytes: i64) -> DoctorFinding {
         "audit-size",
         format!("the size of the audit log is {megabytes} MB"),
     )
-}
-
-/// Either choice is legitimate, so this only warns if a backup may be failing.
-fn check_service_boundary(sharing: &AuditLogSharing) -> DoctorFinding {
-    let status = if sharing.has_row_security && !sharing.backup_roles.is_empty() {
-        DoctorStatus::Warning
-    } else {
-        DoctorStatus::Note
-    };
-
-    let advice = BoundaryAdvice::new(sharing);
-    DoctorFinding::new(status, "service-boundary", as_clause(&advice.state))
-        .with_remedies(advice.choices)
-        .with_code([advice.statement.to_owned()])
 }

@@ -502,7 +502,8 @@ async fn check_purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>>
         )]);
     }
 
-    let dead_letters: i64 = streams.iter().map(|stream| stream.dead_letters).sum();
+    let dead_letters = streams.iter().map(|it| it.dead_letters + it.old_copies);
+    let dead_letters: i64 = dead_letters.sum();
     let saved_rows: i64 = streams.iter().map(|stream| stream.saved_rows).sum();
     let text = format!(
         "{} {} and {} in the audit log",

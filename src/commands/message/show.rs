@@ -13,6 +13,7 @@ use crate::commands::dlq;
 use crate::domain::change::ChangeAction;
 use crate::domain::correlation::Correlation;
 use crate::domain::diagnosis::UNSUPPORTED_SERVICE;
+use crate::domain::redact::RawErrors;
 use crate::domain::tables::WorkTable;
 use crate::domain::trace::{MessageTrace, TimelineEntry};
 use crate::domain::work_row::WorkRow;
@@ -24,7 +25,7 @@ use crate::output::format::{
     short_type,
 };
 use crate::reporting::answer::show_answer;
-use crate::reporting::error_cells::truncate_error;
+use crate::reporting::error_cells::field_text;
 use crate::reporting::other_ids;
 use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
 use crate::reporting::view_log::ViewedMessages;
@@ -66,6 +67,7 @@ impl MessageShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let input = self.ids.read_for_lookup(context.console)?;
         let payload = self.payload.formatter(context)?;
+        let _raw_errors = self.payload.raw.then(RawErrors::show);
 
         let mut warnings = describe_malformed(&input.malformed);
         let mut rows = Vec::new();
@@ -529,7 +531,7 @@ const WORK_ROW_COLUMNS: &[Field<WorkRow>] = &[
         .wide_only()
         .with_cell(|row| row.at_most_once_schedule.clone().into()),
     Column::new("error", "the latest error, truncated to 4,000 characters")
-        .with_cell(|row| row.error.as_deref().map(truncate_error).into()),
+        .with_cell(|row| row.error.as_deref().map(field_text).into()),
 ];
 
 const TIMELINE_COLUMNS: &[Field<TimelineEntry>] = &[

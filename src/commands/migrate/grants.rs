@@ -5,9 +5,7 @@ use clap::{ArgGroup, Args};
 use crate::base::text::contains_control;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::reporting::service_boundary::BoundaryAdvice;
 use crate::session::context::Context;
-use crate::store::operator::service_boundary;
 use crate::store::service::schema::privileges::{
     self, Privilege, RolePurpose, assertion, private_functions,
 };
@@ -71,10 +69,6 @@ impl MigrateGrantsArgs {
             ));
         }
 
-        let sharing = context
-            .store
-            .read_without_service(service_boundary::fetch_sharing)
-            .await?;
         let revocation = context
             .store
             .read_without_service(private_functions::fetch_revocation)
@@ -82,12 +76,6 @@ impl MigrateGrantsArgs {
         context
             .console
             .print_script(&self.format_script(&required, revocation))?;
-
-        if let Some(advice) = sharing.as_ref().map(BoundaryAdvice::new) {
-            context.console.note(&advice.state);
-            context.console.note(&advice.choices.join(" "));
-            context.console.note(&format!("  {}", advice.statement));
-        }
         Ok(ExitStatus::Ok)
     }
 

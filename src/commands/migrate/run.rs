@@ -13,6 +13,7 @@ use crate::output::format::{Entry, Mark, NextStep, Screen, Text, Tone};
 use crate::session::context::Context;
 use crate::store::operator::lock_holders::LockWaiter;
 use crate::store::operator::migrate::{self, MigrationStatus, StandAlonePlan, StandAloneTask};
+use crate::store::service::schema::privileges::saved_rows;
 use crate::store::{OperationResult, Store};
 
 #[derive(Args, Clone, Debug)]
@@ -97,6 +98,9 @@ impl MigrateRunArgs {
 
         if !self.stand_alone {
             note_missing_service(context, &status);
+        }
+        if !up_to_date {
+            warn_about_misfit_roles(context).await;
         }
         Ok(conclusion)
     }
@@ -272,4 +276,18 @@ pub(super) async fn fetch_status(
             Ok((status, plan))
         })
         .await
+}
+
+/// A migration moves the grants on the saved rows, which can make a backup fail.
+async fn warn_about_misfit_roles(context: &mut Context<'_>) {
+    let roles = context
+        .store
+        .read_without_service(saved_rows::list_misfit_roles);
+    // The migration has succeeded, and `doctor` reports the same.
+    for role in roles.await.unwrap_or_default() {
+        let (problem, remedy) = (role.describe(), role.remedy());
+        context
+            .console
+            .warn(&format!("{problem}; to change that, run `{remedy}`"));
+    }
 }

@@ -37,7 +37,9 @@ pub(super) async fn settle(
     let redactor = context.settings.redactor();
     let is_from = |request: &ApprovalRequest, step: &RunbookStep| {
         let args = redact_argv(&step.args, &redactor);
-        request.argv.windows(args.len()).any(|words| words == args)
+        // The request may have been recorded under other rules.
+        let recorded = redact_argv(&request.argv, &redactor);
+        recorded.windows(args.len()).any(|words| words == args)
     };
 
     let mut waiting = WaitingSteps::new();

@@ -254,7 +254,7 @@ impl RunbookRun<'_> {
             ticket: self.runbook.ticket.clone(),
             selection: json!({"runbook": self.runbook.name}),
             parameters: json!({"steps": steps, "is_attended": context.console.is_interactive()}),
-            argv: context.argv.clone(),
+            argv: context.recorded_argv(),
             requested_ids: self
                 .runbook
                 .steps

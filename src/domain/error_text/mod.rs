@@ -13,6 +13,7 @@ pub(super) mod status;
 mod tests;
 mod worker_text;
 
+use std::borrow::Cow;
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
@@ -23,6 +24,7 @@ pub use self::frames::StackFrame;
 pub(super) use self::message::useful_parts;
 use self::worker_text::unwrap_error;
 pub(super) use self::worker_text::{claims_during_outage, last_error};
+use super::redact::redact_error;
 use crate::base::text::{counted, first_chars};
 
 /// How many characters of an error are read. The application's first frame may follow several
@@ -52,19 +54,42 @@ impl<'a> ErrorText<'a> {
     }
 }
 
+/// The part of an error that is read, without its secrets.
+pub struct ShownError<'a>(Cow<'a, str>);
+
+impl<'a> ShownError<'a> {
+    pub fn new(stored: &'a str) -> Self {
+        Self(redact_error(first_chars(stored, MAX_CHARS_READ)))
+    }
+
+    pub fn text(&self) -> &str {
+        &self.0
+    }
+
+    /// Like [`headline`], but worded for a list, in which only its beginning may be visible.
+    pub fn brief_headline(&self) -> String {
+        summarize(self.text(), brief::describe)
+    }
+}
+
 /// Summarizes an error on one line: the exception that a .NET developer would look at, and the
 /// useful part of its message.
 ///
-/// It contains the error's real values, and is not escaped for a terminal.
-pub fn headline(text: &str) -> String {
+/// It contains the error's values except for secrets, and is not escaped for a terminal.
+pub fn headline(stored: &str) -> String {
+    unredacted_headline(ShownError::new(stored).text())
+}
+
+/// The [`headline`] with its secrets, for comparing errors.
+pub(super) fn unredacted_headline(text: &str) -> String {
     summarize(text, |chain, message| {
         join_type_and_message(chain.cause().type_name, message)
     })
 }
 
-/// Like [`headline`], but worded for a list, in which only its beginning may be visible.
-pub fn brief_headline(text: &str) -> String {
-    summarize(text, brief::describe)
+/// See [`ShownError::brief_headline`].
+pub fn brief_headline(stored: &str) -> String {
+    ShownError::new(stored).brief_headline()
 }
 
 /// Names an error in a word or two, such as `JsonException` or `HTTP 503 Service Unavailable`.

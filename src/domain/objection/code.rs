@@ -145,6 +145,8 @@ pub enum ObjectionCode {
     NotRecorded,
     #[strum(message = "Their envelopes could not be restored after a purge.")]
     OddBody,
+    #[strum(message = "Only old copies are left, in a table that another service uses.")]
+    OldCopiesInUse,
     #[strum(message = "Their messages have other open dead letters.")]
     OlderIncarnations,
     #[strum(message = "Newer messages of their streams may have run already.")]

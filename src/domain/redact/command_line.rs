@@ -1,6 +1,6 @@
 //! Redacts secrets from command lines and connection URLs before they are recorded or shown.
 
-use super::passwords::has_password_key;
+use super::passwords::{KEY_PARTS, has_password_key};
 use super::{REDACTED, Redactor, redact_credentials};
 
 /// Options that take a connection URL or DSN.
@@ -11,8 +11,31 @@ const PARAMETERS_WITH_AT: [&str; 4] = ["user", "dbname", "options", "application
 /// Makes arguments safe to record.
 ///
 /// Redacts passwords in URLs, values of sensitive options (`--x-token VALUE`, `--x-token=VALUE`),
-/// and assignments to sensitive names (`PGPASSWORD=..`, or `customer.email=..` in `--where`).
+/// assignments to sensitive names (`PGPASSWORD=..`, or `customer.email=..` in `--where`), and
+/// whatever else would be redacted in an error.
 pub fn redact_argv(argv: &[String], redactor: &Redactor) -> Vec<String> {
+    redact_arguments(argv, redactor, |argument| {
+        // A regular expression escapes the dots of an email address.
+        let plain = argument.replace("\\.", ".");
+        let redacted = redactor.redact_text(&redact_urls_in(&plain));
+        if redacted == plain {
+            argument.to_owned()
+        } else {
+            redacted
+        }
+    })
+}
+
+/// Redacts only passwords, so that the filters of a suggested command still match.
+pub fn hide_passwords(argv: &[String]) -> Vec<String> {
+    redact_arguments(argv, &Redactor::new(KEY_PARTS), redact_urls_in)
+}
+
+fn redact_arguments(
+    argv: &[String],
+    redactor: &Redactor,
+    redact_other: impl Fn(&str) -> String,
+) -> Vec<String> {
     let mut result = Vec::with_capacity(argv.len());
     let mut pending_option: Option<&str> = None;
     for argument in argv {
@@ -20,12 +43,12 @@ pub fn redact_argv(argv: &[String], redactor: &Redactor) -> Vec<String> {
             result.push(redact_option_value(redactor, option, argument));
         } else if let Some((name, value)) = argument.split_once('=') {
             let redacted = redact_assignment(redactor, name, value);
-            result.push(redacted.unwrap_or_else(|| redact_urls_in(argument)));
+            result.push(redacted.unwrap_or_else(|| redact_other(argument)));
         } else {
             if takes_secret(redactor, argument) {
                 pending_option = Some(argument);
             }
-            result.push(redact_urls_in(argument));
+            result.push(redact_other(argument));
         }
     }
     result

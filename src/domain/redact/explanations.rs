@@ -23,7 +23,16 @@ pub(super) fn is_explained(before: &str, key: &str, rest: &str) -> bool {
         .strip_suffix(' ')
         .is_some_and(|clause| clause.ends_with(char::is_alphanumeric));
     let key = key.to_lowercase();
-    if !follows_word || NEVER_EXPLAINED_KEYS.iter().any(|part| key.contains(part)) {
+    if NEVER_EXPLAINED_KEYS.iter().any(|part| key.contains(part)) {
+        return false;
+    }
+
+    // FluentValidation lists each failure after the name of its field, and a parser's token is no
+    // secret.
+    if before.ends_with("\n -- ") || (key == "token" && before.ends_with("nexpected ")) {
+        return true;
+    }
+    if !follows_word {
         return false;
     }
 
@@ -36,9 +45,15 @@ pub(super) fn is_explained(before: &str, key: &str, rest: &str) -> bool {
         return false;
     };
 
+    // No card number, email address or token begins like a server's reply.
+    if ONE_WORD_KEYS.contains(&key.as_str()) && is_status_code(first) && !others.is_empty() {
+        return true;
+    }
+
     let is_phrase = !others.is_empty() && first.chars().all(char::is_lowercase);
     let may_begin = is_opening_word(first)
         || first.ends_with("Exception")
+        || key == "address" && has_port(first)
         || is_phrase && ONE_WORD_KEYS.contains(&key.as_str());
     may_begin && words.windows(2).all(|pair| is_prose(pair[1], pair[0]))
 }
@@ -53,17 +68,24 @@ fn is_prose(word: &str, previous: &str) -> bool {
         && (word.chars().all(|c| c.is_lowercase() || c == '-')
             || word.len() <= 5 && word.chars().all(|c| c.is_ascii_uppercase())
             || word.ends_with("n't"));
-    let is_code = word
-        .parse::<u16>()
-        .is_ok_and(|code| (400..600).contains(&code) || previous == "error");
-    let has_port = |(_, port): (&str, &str)| port.parse::<u16>().is_ok();
+    let is_code = is_status_code(word) || (previous == "error" && word.parse::<u16>().is_ok());
 
     // An email address is redacted by its form.
     is_word
         || is_code
         || STATUS_WORDS.split(' ').any(|known| known == word)
-        || word.split_once(':').is_some_and(has_port)
+        || has_port(word)
         || word.contains('@')
+}
+
+fn is_status_code(word: &str) -> bool {
+    word.parse::<u16>()
+        .is_ok_and(|code| (400..600).contains(&code))
+}
+
+fn has_port(word: &str) -> bool {
+    word.split_once(':')
+        .is_some_and(|(_, port)| port.parse::<u16>().is_ok())
 }
 
 fn is_opening_word(word: &str) -> bool {

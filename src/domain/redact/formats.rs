@@ -95,10 +95,11 @@ fn find_email(text: &str, at: usize) -> Option<Range<usize>> {
     });
     let domain = domain.trim_end_matches(['.', '-']);
 
-    // `package@1.2.3` is a version.
+    // `package@1.2.3` is a version, and `rabbit@host.example` a node of RabbitMQ.
     let (_, top_level) = domain.rsplit_once('.')?;
-    (name_length > 0 && top_level.starts_with(char::is_alphabetic))
-        .then(|| at - name_length..at + 1 + domain.len())
+    (!matches!(&text[at - name_length..at], "" | "rabbit")
+        && top_level.starts_with(char::is_alphabetic))
+    .then(|| at - name_length..at + 1 + domain.len())
 }
 
 /// Finds the credential in a leading `Bearer ..` or `Basic ..`. An ordinary word, as in

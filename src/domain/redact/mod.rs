@@ -6,6 +6,7 @@
 
 mod assignments;
 pub mod command_line;
+mod errors;
 mod explanations;
 mod formats;
 mod keys;
@@ -18,6 +19,7 @@ mod webhooks;
 use serde_json::{Map, Value};
 
 use crate::base::json_escape::escape_layers;
+pub use errors::{RawErrors, redact_error, redact_row, set_error_rules};
 use keys::KeyRules;
 pub use placeholders::find_new_placeholders;
 pub use text::{redact_credentials, redact_formats};

@@ -146,6 +146,12 @@ mod tests {
                 "Could not send email: no mailbox for ⟦erika@example.org⟧",
                 "Could not refresh token: invalid grant; token=⟦abc⟧",
                 "Nothing listens at that address: Connection refused (os error 111)",
+                "Validation failed:\n -- Address.Street: 番地が正しくありません (SO-17)\n \
+                 -- Email: 'Email' can't be ⟦erika@example.org⟧.\n -- Password: ⟦not hunter2⟧",
+                "Unexpected token: StartObject. Path: $.Total",
+                "failed to send email: 550 Mailbox ⟦erika@example.org⟧ unavailable",
+                "Cannot assign requested address: 10.0.0.4:5672",
+                "home node 'rabbit@mq-0.mq.svc.cluster.local' of durable queue 'orders' is down",
                 "Invalid password: ⟦the correct horse⟧",
                 "Could not charge card: ⟦declined for Erika van Dijk⟧",
                 "Bad token: ⟦FormatException: 'a1b2' is not valid⟧",

@@ -7,8 +7,8 @@ use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCach
 use crate::domain::audit_chain::{AuditChain, AuditChainBreak};
 use crate::domain::check::MeasuredValue;
 use crate::error::Result;
+use crate::store::ReadTx;
 use crate::store::operator::audit::{self, AuditRecord};
-use crate::store::{ReadTx, ServiceBoundary};
 
 /// How many of the latest records are verified.
 const TAIL_LENGTH: i32 = 200;
@@ -31,7 +31,7 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> 
     let mut reading = verify_tail(tx).await?;
 
     // This doesn't change the state, or an upgrade of whizbang would page somebody.
-    if tx.capabilities().service_boundary == ServiceBoundary::NotMigrated {
+    if !tx.capabilities().has_service_boundary {
         reading.message += ". A security migration is pending, which `migrate run` applies";
     }
     Ok(reading)

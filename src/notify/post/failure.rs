@@ -35,11 +35,14 @@ impl RetryOutlook {
     }
 }
 
-/// How a request gets to the webhook.
+/// How a request gets to the webhook. A proxy is known by the variable that names it.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum RequestRoute {
     Direct,
-    Proxy,
+    /// With TLS, so that a response can only come from the webhook.
+    Tunnel(&'static str),
+    /// Without TLS, so that the proxy's refusal looks like the webhook's.
+    Proxy(&'static str),
 }
 
 impl AttemptFailure {
@@ -60,15 +63,21 @@ impl AttemptFailure {
     /// Describes a response that isn't a success. `reason` must already be safe to print.
     pub(super) fn from_response(
         status: StatusCode,
+        route: RequestRoute,
         reason: Option<String>,
         retry_after: Option<i64>,
     ) -> Self {
-        // A request without TLS is not tunneled, so the proxy's refusal arrives as its response.
-        if status == StatusCode::PROXY_AUTHENTICATION_REQUIRED {
-            return Self::from_proxy_status(status);
-        }
+        let sender = match route {
+            RequestRoute::Proxy(variable)
+                if status == StatusCode::PROXY_AUTHENTICATION_REQUIRED =>
+            {
+                return Self::from_proxy_status(status, variable);
+            }
+            RequestRoute::Proxy(variable) => format!("the proxy in {variable} or the webhook"),
+            RequestRoute::Direct | RequestRoute::Tunnel(_) => "the webhook".to_owned(),
+        };
 
-        let mut message = format!("the webhook answered {}", describe_status(status));
+        let mut message = format!("{sender} answered {}", describe_status(status));
         if status.is_redirection() {
             message += ", but redirects are not followed";
         } else if let Some(reason) = reason {
@@ -89,8 +98,13 @@ impl AttemptFailure {
         }
 
         let through = match route {
-            RequestRoute::Direct => "",
-            RequestRoute::Proxy => " through the proxy",
+            RequestRoute::Direct => String::new(),
+            RequestRoute::Tunnel(variable) | RequestRoute::Proxy(variable) => {
+                if let ureq::Error::ConnectProxyFailed(text) = error {
+                    return Self::from_proxy_error(text, variable);
+                }
+                format!(" through the proxy in {variable}")
+            }
         };
         match error {
             ureq::Error::Timeout(_) => Self::transient(format!(
@@ -106,7 +120,6 @@ impl AttemptFailure {
             ureq::Error::Io(error) => {
                 Self::transient(format!("the connection{through} failed: {error}"))
             }
-            ureq::Error::ConnectProxyFailed(text) => Self::from_proxy_error(text),
             ureq::Error::Protocol(_) => Self::permanent("the answer was not valid HTTP"),
             ureq::Error::BadUri(_) | ureq::Error::Http(_) => Self::permanent("its URL is invalid"),
             _ => Self::transient(format!("the request{through} failed")),
@@ -114,20 +127,23 @@ impl AttemptFailure {
     }
 
     /// Describes a proxy's refusal. ureq has its status only in a text that ends like `407/407`.
-    fn from_proxy_error(text: &str) -> Self {
+    fn from_proxy_error(text: &str, variable: &str) -> Self {
         let status = text
             .rsplit_once('/')
             .and_then(|(_, code)| code.parse::<StatusCode>().ok());
         let Some(status) = status else {
-            return Self::transient("the proxy did not answer");
+            return Self::transient(format!("the proxy in {variable} did not answer"));
         };
-        Self::from_proxy_status(status)
+        Self::from_proxy_status(status, variable)
     }
 
-    fn from_proxy_status(status: StatusCode) -> Self {
-        let mut message = format!("the proxy answered {}", describe_status(status));
+    fn from_proxy_status(status: StatusCode, variable: &str) -> Self {
+        let mut message = format!(
+            "the proxy in {variable} answered {}",
+            describe_status(status)
+        );
         if status == StatusCode::PROXY_AUTHENTICATION_REQUIRED {
-            message += "; check the user name and password in HTTPS_PROXY";
+            message += "; check its user name and password";
         }
         Self {
             message,

@@ -3,6 +3,7 @@
 //! The URL and the headers are secrets, so no error may contain them.
 
 mod failure;
+mod proxy;
 mod reason;
 
 use std::io::Read;
@@ -13,13 +14,13 @@ use chrono::{DateTime, Utc};
 use ureq::http::header::{CONTENT_TYPE, RETRY_AFTER};
 use ureq::http::{HeaderValue, Method, Request, Response};
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
-use ureq::{Agent, Body};
+use ureq::{Agent, Body, Proxy};
 
 use self::failure::{AttemptFailure, RequestRoute, RetryOutlook};
 use crate::domain::alert::{Alert, AlertEvent};
 use crate::error::{Error, ExitStatus};
 use crate::input::blocking::interruptible;
-use crate::settings::WebhookEndpoint;
+use crate::settings::{Env, WebhookEndpoint};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_ATTEMPTS: u32 = 3;
@@ -72,6 +73,7 @@ impl RetryPolicy {
 /// Posts `body`, no earlier than `not_before`. Any run retries after a short `Retry-After`.
 pub(super) fn post(
     endpoint: &WebhookEndpoint,
+    env: &Env,
     body: &str,
     not_before: Option<i64>,
     policy: RetryPolicy,
@@ -85,13 +87,19 @@ pub(super) fn post(
         });
     }
 
-    let agent = build_agent();
+    let proxy = proxy::choose(&endpoint.url, env)?;
+    let route = match &proxy {
+        None => RequestRoute::Direct,
+        Some(it) if endpoint.url.scheme_str() == Some("https") => RequestRoute::Tunnel(it.variable),
+        Some(it) => RequestRoute::Proxy(it.variable),
+    };
+    let agent = build_agent(proxy.map(|it| it.proxy));
     let start = Instant::now();
     let mut attempts = 0;
     loop {
         let result = interruptible(|| {
             std::thread::sleep(wait);
-            send(&agent, endpoint, body)
+            send(&agent, route, endpoint, body)
         });
         let Err(failure) = result else {
             return Ok(());
@@ -141,7 +149,12 @@ fn give_up(failure: AttemptFailure, attempts: u32) -> PostFailure {
 }
 
 /// Sends one request.
-fn send(agent: &Agent, endpoint: &WebhookEndpoint, body: &str) -> Result<(), AttemptFailure> {
+fn send(
+    agent: &Agent,
+    route: RequestRoute,
+    endpoint: &WebhookEndpoint,
+    body: &str,
+) -> Result<(), AttemptFailure> {
     let mut request = Request::new(body);
     *request.method_mut() = Method::POST;
     *request.uri_mut() = endpoint.url.clone();
@@ -151,10 +164,6 @@ fn send(agent: &Agent, endpoint: &WebhookEndpoint, body: &str) -> Result<(), Att
         .entry(CONTENT_TYPE)
         .or_insert(HeaderValue::from_static("application/json; charset=utf-8"));
 
-    let route = match agent.config().proxy() {
-        Some(proxy) if !proxy.is_no_proxy(&endpoint.url) => RequestRoute::Proxy,
-        _ => RequestRoute::Direct,
-    };
     let response = agent
         .run(request)
         .map_err(|error| AttemptFailure::from_error(&error, route))?;
@@ -169,7 +178,12 @@ fn send(agent: &Agent, endpoint: &WebhookEndpoint, body: &str) -> Result<(), Att
         .get(RETRY_AFTER)
         .and_then(|value| parse_retry_after(value.to_str().ok()?));
     let reason = reason::extract_reason(&read_body(response), &endpoint.secrets());
-    Err(AttemptFailure::from_response(status, reason, retry_after))
+    Err(AttemptFailure::from_response(
+        status,
+        route,
+        reason,
+        retry_after,
+    ))
 }
 
 fn read_body(response: Response<Body>) -> String {
@@ -185,7 +199,7 @@ fn read_body(response: Response<Body>) -> String {
     deprecated,
     reason = "ring lacks post-quantum algorithms, but unlike aws-lc it builds without CMake"
 )]
-fn build_agent() -> Agent {
+fn build_agent(proxy: Option<Proxy>) -> Agent {
     let native_certs = rustls_native_certs::load_native_certs().certs;
     let roots: Vec<_> = native_certs
         .iter()
@@ -197,6 +211,7 @@ fn build_agent() -> Agent {
 
     Agent::config_builder()
         .tls_config(tls.build())
+        .proxy(proxy)
         .timeout_global(Some(TIMEOUT))
         .http_status_as_error(false)
         .max_redirects(0)

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use super::cell::Cell;
 use super::column::Column;
 use super::json;
-use crate::base::amount::Amount;
+use crate::base::csv;
 
 pub fn write_header(out: &mut dyn Write, columns: &[Column], visible: &[usize]) -> io::Result<()> {
     let keys = visible.iter().map(|&index| columns[index].key.to_owned());
@@ -19,27 +19,15 @@ pub fn write_record(
     cells: &[Cell],
     exact: bool,
 ) -> io::Result<()> {
-    let to_text = if exact {
-        json::to_plain_text
-    } else {
-        escape_formula
-    };
-    write_line(out, visible.iter().map(|&index| to_text(&cells[index])))
-}
-
-/// Stops spreadsheets from running text as a formula. An attacker may control an error text, and
-/// could otherwise inject a formula that leaks the sheet.
-fn escape_formula(cell: &Cell) -> String {
-    let text = json::to_plain_text(cell);
-    let looks_like_formula = text
-        .trim_start_matches(|c: char| c.is_whitespace() || c.is_control())
-        .starts_with(['=', '+', '-', '@']);
-
-    // `-infinity` and negative numbers are not formulas.
-    if !looks_like_formula || matches!(cell, Cell::Time(_)) || text.parse::<Amount>().is_ok() {
-        return text;
-    }
-    format!("'{text}")
+    let fields = visible.iter().map(|&index| {
+        let text = json::to_plain_text(&cells[index]);
+        if exact {
+            text
+        } else {
+            csv::escape_formula(&text).into_owned()
+        }
+    });
+    write_line(out, fields)
 }
 
 /// Writes the id on its own line, or nothing if the row has no id.
@@ -52,11 +40,10 @@ pub fn write_id(out: &mut dyn Write, cell: &Cell) -> io::Result<()> {
 }
 
 fn write_line(out: &mut dyn Write, fields: impl Iterator<Item = String>) -> io::Result<()> {
-    let mut writer = csv::WriterBuilder::new()
-        .terminator(csv::Terminator::CRLF)
-        .from_writer(out);
-    writer.write_record(fields).map_err(io::Error::from)?;
-    writer.flush()
+    let mut line = String::new();
+    let fields = fields.map(|field| (!field.is_empty()).then_some(field));
+    csv::push_record(fields, &mut line);
+    out.write_all(line.as_bytes())
 }
 
 #[cfg(test)]

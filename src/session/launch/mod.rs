@@ -14,8 +14,8 @@ use self::interruption::{Interruption, run_interruptibly};
 pub use self::signals::StopSwitch;
 use crate::base::instant::Instant;
 use crate::base::time_input::parse_time;
-use crate::domain::redact::Redactor;
-use crate::domain::redact::command_line::redact_argv;
+use crate::domain::redact::command_line::hide_passwords;
+use crate::domain::redact::{Redactor, set_error_rules};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
 use crate::output::format::Redact;
@@ -53,6 +53,7 @@ impl Launch {
         work: impl AsyncFnOnce(&mut Context<'_>) -> Result<T>,
     ) -> Result<T> {
         let settings = resolve(&self.globals.connection, &self.env)?;
+        set_error_rules(settings.redactor());
         if settings.redacts_output.value {
             console.start_redacting(Arc::new(settings.redactor()));
         }
@@ -87,7 +88,7 @@ impl Launch {
         }
 
         let time_limits = self.time_limits(&settings);
-        let argv = redact_argv(&self.argv, &settings.redactor());
+        let argv = hide_passwords(&self.argv);
         let context = Context {
             console,
             settings,

@@ -28,7 +28,6 @@ pub mod repairs;
 pub mod requests;
 pub mod retention;
 pub mod runbooks;
-pub mod service_boundary;
 mod states;
 pub mod undo;
 mod view_log;

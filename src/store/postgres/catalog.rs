@@ -25,6 +25,8 @@ pub struct Capabilities {
     /// `public` still has copies of dead letters from the time when all services kept them there
     /// (facts §0).
     pub dead_letters_left_in_public: bool,
+    /// The services that still use the table of those copies.
+    pub users_of_old_dead_letters: Vec<String>,
     /// The server is a standby. It may lag, and it has none of the primary's sessions and advisory
     /// locks.
     pub is_standby: bool,
@@ -34,7 +36,14 @@ pub struct Capabilities {
     pub has_partial_view: bool,
     /// A policy would hide rows of the service's tables from this role.
     pub has_filtered_tables: bool,
-    pub service_boundary: ServiceBoundary,
+    /// Row-level security hides items of the audit log from this role, which a DBA could arrange
+    /// before migration 26.
+    pub has_filtered_items: bool,
+    /// Our schema has the views that keep the saved rows of services apart (migration 26).
+    pub has_service_boundary: bool,
+    pub may_read_masked_items: bool,
+    /// The services whose saved rows this role can't see.
+    pub hidden_services: Vec<String>,
     /// The role may not use the service's schema.
     pub is_locked_out: bool,
     /// Our own schema `whizbang_operator` exists.
@@ -79,38 +88,20 @@ pub struct Capabilities {
     pub granted_objects: BTreeSet<String>,
 }
 
-/// Whether the audit log keeps the items of one service from the roles of another.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum ServiceBoundary {
-    /// Our schema lacks migration 19.
-    #[default]
-    NotMigrated,
-    /// Row-level security is not enabled.
-    Off,
-    /// It is enabled, but not for this role.
-    Bypassed,
-    Applies {
-        /// The services whose items this role can't see.
-        hidden_services: Vec<String>,
-    },
-}
-
 impl Capabilities {
     /// Whether our own statements run with `row_security` on only because the audit log needs it.
     /// Elsewhere it is off, so that a policy raises an error instead of hiding rows.
     pub(in crate::store) fn filters_only_audit_log(&self) -> bool {
-        matches!(self.service_boundary, ServiceBoundary::Applies { .. })
-            && !self.has_filtered_tables
-            && !self.has_partial_view
+        self.has_filtered_items && !self.has_filtered_tables && !self.has_partial_view
     }
 
     /// Whether the audit log hides the items of this service from this role.
     pub fn hides_items_of(&self, service: &str) -> bool {
-        match &self.service_boundary {
-            ServiceBoundary::Applies { hidden_services } => {
-                hidden_services.iter().any(|hidden| hidden == service)
-            }
-            _ => false,
-        }
+        self.hidden_services.iter().any(|hidden| hidden == service)
+    }
+
+    /// Whether `public` has old copies of dead letters, in a table that no service uses.
+    pub fn has_unused_old_dead_letters(&self) -> bool {
+        self.dead_letters_left_in_public && self.users_of_old_dead_letters.is_empty()
     }
 }

@@ -11,7 +11,6 @@ use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::settings::ConnectTarget;
-use crate::store::postgres::catalog::ServiceBoundary;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::{SchemaProbe, Store, StoreTimeouts, TxAccess, WantedService};
 
@@ -210,12 +209,15 @@ fn choose_service(relations: Vec<CatalogRelation>, wanted: WantedService<'_>) ->
             with_dead_letters.contains("public")
                 && (schema == "public" || !with_dead_letters.contains(schema))
         };
+        let other_users = services
+            .iter()
+            .filter(|other| *other != service && uses_public_table(other))
+            .map(|&other| other.to_owned())
+            .collect();
         if uses_public_table(service) {
-            let others = services.iter().filter(|other| *other != service);
-            capabilities.shares_dead_letters_with = others
-                .filter(|other| uses_public_table(other))
-                .map(|&other| other.to_owned())
-                .collect();
+            capabilities.shares_dead_letters_with = other_users;
+        } else {
+            capabilities.users_of_old_dead_letters = other_users;
         }
     }
     capabilities
@@ -231,6 +233,13 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
     let exists = |name: &str| find(name).is_some();
     let may_use = |name: &str| find(name).is_some_and(CatalogRelation::is_granted);
 
+    let has_filtered_items = find("items").is_some_and(|items| items.is_filtered);
+    let is_confined = has_filtered_items || (exists("all_items") && !may_use("all_items"));
+    let hidden_services = relations
+        .iter()
+        .filter(|it| is_confined && it.relation == "wh_outbox" && !it.is_granted())
+        .map(|outbox| outbox.schema.clone());
+
     Capabilities {
         has_operator_schema: exists("operations"),
         has_approvals: exists("approvals"),
@@ -243,7 +252,10 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
         has_quiet_sagas: exists("findings_quiet_idx"),
         has_probed_sagas: exists("findings_probed_idx"),
         may_track_jobs: may_use("jobs") && may_use("finish_job_run()"),
-        service_boundary: find_service_boundary(relations),
+        has_filtered_items,
+        has_service_boundary: exists("all_items"),
+        may_read_masked_items: may_use("masked_items"),
+        hidden_services: hidden_services.collect(),
         may_cancel_operations: may_use("cancel_operation()"),
         may_record_operations: find("operations")
             .is_some_and(|operations| operations.is_insertable),
@@ -253,30 +265,6 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
         is_requester: may_use("submit_request()")
             && find("operations").is_some_and(|operations| !operations.is_insertable),
         ..Capabilities::default()
-    }
-}
-
-fn find_service_boundary(relations: &[CatalogRelation]) -> ServiceBoundary {
-    let ours = |name: &str| {
-        let mut relations = relations.iter();
-        relations.find(|relation| relation.schema == OPERATOR_SCHEMA && relation.relation == name)
-    };
-    if ours("refuse_decision_of_outsider()").is_none() {
-        return ServiceBoundary::NotMigrated;
-    }
-
-    match ours("items") {
-        Some(items) if items.is_filtered => {
-            let outboxes = relations
-                .iter()
-                .filter(|relation| relation.relation == "wh_outbox");
-            let hidden = outboxes.filter(|outbox| !outbox.is_granted());
-            ServiceBoundary::Applies {
-                hidden_services: hidden.map(|outbox| outbox.schema.clone()).collect(),
-            }
-        }
-        Some(items) if items.has_row_security => ServiceBoundary::Bypassed,
-        _ => ServiceBoundary::Off,
     }
 }
 
@@ -355,7 +343,6 @@ struct CatalogRelation {
     is_usable: bool,
     is_readable: bool,
     is_insertable: bool,
-    has_row_security: bool,
     /// Whether its row-level security applies to this role.
     is_filtered: bool,
     columns: BTreeSet<String>,
@@ -425,7 +412,6 @@ impl FromRow<'_, PgRow> for CatalogRelation {
             is_usable: row.try_get("usable")?,
             is_readable: row.try_get("readable")?,
             is_insertable: row.try_get("insertable")?,
-            has_row_security: row.try_get("secured")?,
             is_filtered: row.try_get("filtered")?,
         })
     }
@@ -450,7 +436,6 @@ mod tests {
             is_usable: true,
             is_readable: false,
             is_insertable: false,
-            has_row_security: false,
             is_filtered: false,
             columns: BTreeSet::new(),
             non_null_or_defaulted: BTreeSet::new(),

@@ -31,7 +31,7 @@ async fn even_the_owner_cannot_change_the_record(db: TestDatabase) {
         "UPDATE whizbang_operator.items SET before = NULL",
         "INSERT INTO whizbang_operator.items (operation_id, ordinal, named) \
          SELECT operation_id, 9, 'x' FROM whizbang_operator.operations",
-        "TRUNCATE whizbang_operator.items",
+        "TRUNCATE whizbang_operator.all_items",
     ] {
         let error = sqlx::raw_sql(sql)
             .execute(&mut db.connect().await)

@@ -161,7 +161,7 @@ async fn a_long_verification_shows_its_progress(db: TestDatabase) {
         .expect_status(0);
 
     let mut other = db.connect().await;
-    sqlx::raw_sql("BEGIN; LOCK whizbang_operator.items")
+    sqlx::raw_sql("BEGIN; LOCK whizbang_operator.all_items")
         .execute(&mut other)
         .await
         .unwrap();

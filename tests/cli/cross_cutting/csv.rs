@@ -22,10 +22,4 @@ async fn csv_escapes_formulas_unless_it_has_to_be_exact() {
 
     assert_eq!(list(&[]), format!("error\r\n'{formula}\r\n"));
     assert_eq!(list(&["--exact"]), format!("error\r\n{formula}\r\n"));
-
-    let export = Whizbang::new(&db)
-        .args(["dlq", "export", "-o", "csv"])
-        .run()
-        .expect_status(0);
-    export.assert_stdout_contains(&format!(",{formula},"));
 }

@@ -43,6 +43,7 @@ mod risks;
 mod roles;
 mod round_trips;
 mod scripts;
+mod secrets;
 mod service_health;
 mod short_ids;
 mod side_effects;

@@ -178,12 +178,60 @@ async fn retries_end_after_three_attempts() {
 async fn a_refusal_by_the_proxy_is_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     let webhook = ScriptedServer::start(&[]);
-    let proxy = ScriptedServer::start(&[("407 Who", "")]);
-    let proxy_url = format!("http://ann:{SECRET}@{}", proxy.address);
 
-    let program = Whizbang::new(&db).env("HTTPS_PROXY", proxy_url);
-    notify(program, &webhook.config(), REPORT).assert_stderr_contains("the proxy answered 407");
-    assert_eq!(proxy.take_requests().len(), 1);
+    for (scheme, status, expected) in [
+        ("http", "407 Who", "the proxy in ALL_PROXY answered 407"),
+        (
+            "http",
+            "403 No",
+            "the proxy in ALL_PROXY or the webhook answered 403",
+        ),
+        ("https", "403 No", "the proxy in ALL_PROXY answered 403"),
+    ] {
+        let proxy = ScriptedServer::start(&[(status, "")]);
+        let proxy_url = format!("http://corp\\ann:{SECRET}@{}", proxy.address);
+        let config = webhook_config(&format!("{scheme}://{}/{SECRET}", webhook.address));
+
+        let program = Whizbang::new(&db).env("ALL_PROXY", proxy_url);
+        notify(program, &config, REPORT).assert_stderr_contains(expected);
+        assert_eq!(proxy.take_requests().len(), 1);
+    }
+    assert_eq!(webhook.take_requests().len(), 0);
+}
+
+#[suite::test]
+async fn a_post_goes_through_the_proxy_of_its_scheme_or_fails() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let webhook = ScriptedServer::start(&[]);
+    let proxy = ScriptedServer::start(&[]);
+    let http = &format!("http://{}", proxy.address);
+    let socks = &format!("socks5://ann:{SECRET}@{}", proxy.address);
+    let broken = &format!("http://ann:{SECRET} @{}", proxy.address);
+    let loopback = &"example.test, 127.0.0.1".to_owned();
+
+    // The numbers of requests that the webhook and the proxy get.
+    for (variables, requests, warning) in [
+        (&[("HTTPS_PROXY", http)][..], [1, 0], ""),
+        (&[("http_proxy", http), ("ALL_PROXY", socks)], [0, 1], ""),
+        (
+            &[("ALL_PROXY", socks)],
+            [0, 0],
+            "ALL_PROXY names a SOCKS proxy",
+        ),
+        (
+            &[("HTTP_PROXY", broken)],
+            [0, 0],
+            "HTTP_PROXY is not the URL of a proxy",
+        ),
+        (&[("ALL_PROXY", socks), ("NO_PROXY", loopback)], [1, 0], ""),
+    ] {
+        let set = |program: Whizbang, (name, value): &(&str, &String)| program.env(name, value);
+        let program = variables.iter().fold(Whizbang::new(&db), set);
+        notify(program, &webhook.config(), REPORT).assert_stderr_contains(warning);
+
+        let counts = [&webhook, &proxy].map(|server| server.take_requests().len());
+        assert_eq!(counts, requests, "{variables:?}");
+    }
 }
 
 #[suite::test]

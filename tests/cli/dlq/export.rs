@@ -94,7 +94,7 @@ async fn csv_has_every_column_and_distinguishes_null_from_empty(db: TestDatabase
              WHERE attrelid = 'wh_dead_letters'::regclass AND attnum > 0 AND NOT attisdropped",
         )
         .await;
-    assert_eq!(heading, columns.join(","));
+    assert_eq!(heading, columns.join(",") + ",formulas_escaped");
     assert!(row.starts_with(&format!("{id},wh_inbox,")), "{row}");
     assert!(
         row.contains(",\"a,\"\"b\"\"\nc\",") && row.contains(",\"\","),

@@ -703,3 +703,37 @@ async fn an_export_with_the_stored_bodies_is_a_list_of_ids(db: TestDatabase) {
         assert_eq!(preview.expect_status(0).json()["summary"]["matched"], 1);
     }
 }
+
+#[suite::test(any_era)]
+async fn csv_has_no_formula_and_every_apostrophe_survives(db: TestDatabase) {
+    for error in ["=SUM(1,2)", "'=1+1", "'Name' is empty", "\t@cmd", "-5", "'"] {
+        db.insert(DeadLetter::outbox().error(error)).await;
+    }
+    let before = db.checksum_wh_tables().await;
+
+    let escaped = export_as(&db, "csv");
+    for record in csv::Reader::from_reader(escaped.as_bytes()).records() {
+        let is_formula = |field: &str| field.trim_start().starts_with(['=', '@']);
+        assert!(!record.unwrap().iter().any(is_formula), "{escaped}");
+    }
+
+    let exact = Whizbang::new(&db).args(["dlq", "export", "-o", "csv", "--exact"]);
+    let exact = exact.run().stdout;
+    assert!(exact.contains(",\"=SUM(1,2)\","), "{exact}");
+    assert!(!exact.contains("formulas_escaped"), "{exact}");
+
+    let table: String = db.scalar("SELECT format('%s.%s', relnamespace::regnamespace, relname) FROM pg_class WHERE oid = 'wh_dead_letters'::regclass").await;
+    let from_psql = db.psql(&format!("COPY {table} TO STDOUT (FORMAT csv, HEADER)"));
+    delete_dead_letters(&db).await;
+    db.psql(&format!(
+        "COPY {table} FROM STDIN (FORMAT csv, HEADER);\n{exact}\\.\r\n"
+    ))
+    .expect_status(0);
+    assert_eq!(db.checksum_wh_tables().await, before);
+
+    for file in [escaped, exact, from_psql.stdout] {
+        delete_dead_letters(&db).await;
+        import(&db, &file, &["--as-they-were", "--allow-lossy", "--yes"]).expect_status(0);
+        assert_eq!(db.checksum_wh_tables().await, before, "{file}");
+    }
+}

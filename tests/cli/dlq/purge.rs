@@ -319,3 +319,26 @@ async fn a_dead_letter_that_could_not_be_restored_is_not_purged(db: TestDatabase
     output.assert_stdout_contains("odd-body");
     assert_eq!(count_dead_letters(&db).await, 1);
 }
+
+#[suite::test(era(S))]
+async fn a_purge_says_how_long_the_bodies_stay(db: TestDatabase) {
+    for _ in 0..2 {
+        db.insert(DeadLetter::outbox().given_up().at("-60d")).await;
+    }
+    let says = |args: &str, expected: &str| {
+        let line = format!("dlq purge --older-than 30d --reason old {args}");
+        let output = Whizbang::new(&db).args(line.split(' ')).run();
+        let words = Vec::from_iter(output.stdout.split_whitespace());
+        assert!(words.join(" ").contains(expected), "{output:?}");
+    };
+
+    says("--help", "--keep DURATION How long `audit prune` must");
+    says(
+        "--dry-run",
+        "audit log for 30d, and then until `audit prune` deletes them",
+    );
+    says(
+        "--keep 0s --yes",
+        "audit log until `audit prune` deletes them",
+    );
+}

@@ -374,11 +374,11 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
         db.execute(&move_back(state, table.key_column())).await;
 
         db.execute(&format!(
-            "ALTER TABLE whizbang_operator.items DISABLE TRIGGER USER;
+            "ALTER TABLE whizbang_operator.all_items DISABLE TRIGGER USER;
              UPDATE whizbang_operator.items SET after = jsonb_set(after, '{{scheduled_for}}',
                  to_jsonb((after ->> 'scheduled_for')::timestamptz - interval '2h'))
                    WHERE named = '{row}';
-             ALTER TABLE whizbang_operator.items ENABLE TRIGGER USER"
+             ALTER TABLE whizbang_operator.all_items ENABLE TRIGGER USER"
         ))
         .await;
 

@@ -8,7 +8,10 @@ use uuid::Uuid;
 
 use crate::cross_cutting::notify::Webhook;
 use crate::saga::repair::{database_with_checkout, sql_compensation_config};
+use crate::support::change::run_change;
 use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/jobs");
@@ -130,4 +133,29 @@ fn the_steps_that_are_commented_out_are_valid() {
 
     let check = Whizbang::without_database().args(["runbook", "--check"]);
     check.args([file]).run().assert_stderr_contains("3 steps");
+}
+
+#[suite::test(era(S))]
+async fn the_job_that_prunes_follows_the_configured_retention(db: TestDatabase) {
+    db.insert(DeadLetter::outbox().given_up().at("-200d")).await;
+    run_change(&db, &["dlq", "purge", "--older-than", "90d"]).expect_status(0);
+    db.execute(
+        "SET session_replication_role = replica;
+         UPDATE whizbang_operator.audit SET recorded_at = recorded_at - interval '100 days';
+         UPDATE whizbang_operator.operations
+         SET started_at = started_at - interval '100 days',
+             settled_at = settled_at - interval '100 days';
+         RESET session_replication_role",
+    )
+    .await;
+
+    for (retention, expected) in [("400d", 1), ("90d", 0)] {
+        Whizbang::new(&db)
+            .config(&format!("[retention]\nitems = '{retention}'"))
+            .args(["runbook", &format!("{FOLDER}/prune.toml")])
+            .run()
+            .expect_status(0);
+        let saved_sql = "SELECT count(before) FROM whizbang_operator.items";
+        assert_eq!(db.scalar::<i64>(saved_sql).await, expected, "{retention}");
+    }
 }

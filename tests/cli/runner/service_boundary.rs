@@ -1,26 +1,24 @@
-//! The roles of one service can't approve the plans of another. If a DBA enables row-level
-//! security, they can't read its saved rows either, and some backups fail.
+//! The roles of one service can neither read the saved rows of another nor approve its plans, and
+//! backups still work.
 
 use std::process::Command;
 
-use serde_json::Value;
+use serde_json::json;
 
 use super::{Role, Team, query_as_role};
-use crate::saga::repair::{database_with_checkout, sql_compensation_config};
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::release::Release;
-use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 
-const HAS_ROW_SECURITY_SQL: &str =
-    "SELECT relrowsecurity FROM pg_class WHERE oid = 'whizbang_operator.items'::regclass";
 const APPROVE_SQL: &str = "
     SELECT whizbang_operator.decide_operation(operation_id, plan_digest, 'approved',
                                               '{\"reason\": \"r\"}')::text
     FROM whizbang_operator.operations WHERE settled_at IS NULL";
+const TABLE_SQL: &str = "SELECT count(*)::text FROM whizbang_operator.all_items";
+/// The manual of 0.10.0 offered this to keep services apart.
 const ENABLE_ROW_SECURITY: &str = "ALTER TABLE whizbang_operator.items ENABLE ROW LEVEL SECURITY";
 
 async fn create_role_for(db: &TestDatabase, service: &str, config: &str, kind: &[&str]) -> Role {
@@ -47,9 +45,10 @@ fn run(role: &Role, service: &str, line: &str) -> Output {
 #[suite::test]
 async fn another_service_can_neither_read_nor_approve() {
     let db = Team::new().await.db;
-    db.insert(DeadLetter::outbox_without_stream()).await;
+    let body = json!({"p": {"salary": "mauve"}});
+    db.insert(DeadLetter::outbox_without_stream().body(body))
+        .await;
     add_billing_service(&db).await;
-    db.execute(ENABLE_ROW_SECURITY).await;
     let operator = create_role_for(&db, SCHEMA, "", &[]).await;
     let outsider = create_role_for(&db, BILLING, "", &["--approver"]).await;
     let approver = create_role_for(&db, SCHEMA, "", &["--approver"]).await;
@@ -59,18 +58,24 @@ async fn another_service_can_neither_read_nor_approve() {
     run(&operator, SCHEMA, "dlq hold --all --yes").expect_status(0);
     let hold = run(&operator, SCHEMA, "audit list -o ids").stdout;
     let hold = hold.lines().next().unwrap();
-    let saved_sql = "SELECT count(before)::text FROM whizbang_operator.items";
+    for view in ["items", "masked_items"] {
+        let saved_sql = format!("SELECT count(before)::text FROM whizbang_operator.{view}");
+        // The error of a cast would quote the row.
+        let prying_sql = format!("{saved_sql} WHERE before::text::int = 0");
+        let count = |count: &str| Ok(Some(count.to_owned()));
+        assert_eq!(query_as_role(&approver, &saved_sql).await, count("1"));
+        assert_eq!(query_as_role(&outsider, &saved_sql).await, count("0"));
+        assert_eq!(query_as_role(&outsider, &prying_sql).await, count("0"));
+    }
     assert_eq!(
-        query_as_role(&outsider, saved_sql).await,
-        Ok(Some("0".to_owned()))
-    );
-    assert_eq!(
-        query_as_role(&approver, saved_sql).await,
-        Ok(Some("1".to_owned()))
+        query_as_role(&outsider, TABLE_SQL).await,
+        Err("42501".to_owned())
     );
 
     let record = run(&outsider, BILLING, &format!("audit show {hold} --raw")).expect_status(0);
     record.assert_stderr_contains("your role can't read service");
+    assert!(!record.stdout.contains("mauve"), "{record:?}");
+    run(&operator, SCHEMA, &format!("audit show {hold} --raw")).assert_stdout_contains("mauve");
     run(&outsider, BILLING, &format!("operation show {hold}")).expect_status(9);
     run(&outsider, BILLING, "audit verify").expect_status(0);
     let doctor = run(&operator, SCHEMA, "doctor");
@@ -89,35 +94,6 @@ async fn another_service_can_neither_read_nor_approve() {
     run(&operator, SCHEMA, "undo --yes").expect_status(0);
 }
 
-#[suite::test]
-async fn a_policy_on_any_other_table_is_still_an_error() {
-    let (db, id) = database_with_checkout("PAID").await;
-    add_billing_service(&db).await;
-    db.execute(ENABLE_ROW_SECURITY).await;
-    let config = sql_compensation_config();
-    let operator = create_role_for(&db, SCHEMA, &config, &[]).await;
-    let compensate = format!("saga compensate {id} --yes");
-    let compensate = || {
-        command(&operator, SCHEMA, &compensate)
-            .config(&config)
-            .run()
-    };
-
-    // Without the error, the probe would say that nothing was captured.
-    db.execute("ALTER TABLE captures ENABLE ROW LEVEL SECURITY")
-        .await;
-    compensate()
-        .expect_status(6)
-        .assert_stdout_contains("row-level security");
-    db.execute("ALTER TABLE captures DISABLE ROW LEVEL SECURITY")
-        .await;
-    compensate().expect_status(0);
-
-    db.execute("ALTER TABLE wh_dead_letters ENABLE ROW LEVEL SECURITY")
-        .await;
-    run(&operator, SCHEMA, "dlq list").expect_status(9);
-}
-
 /// Creates the kind of role that a managed server's nightly backup uses.
 async fn create_backup_role(db: &TestDatabase) -> Role {
     let (name, url) = db.create_role().await;
@@ -126,63 +102,27 @@ async fn create_backup_role(db: &TestDatabase) -> Role {
     Role { name, url }
 }
 
-fn can_dump(db: &TestDatabase, role: &Role, flags: &[&str]) -> bool {
+/// Returns a dump of the database, unless that fails.
+fn dump(db: &TestDatabase, role: &Role) -> Option<String> {
     let mut dump = Command::new(db.cluster().psql().with_file_name("pg_dump"));
-    dump.args(flags).args(["--dbname", &role.url]);
-    dump.output().unwrap().status.success()
-}
-
-fn boundary_finding(role: &Role) -> Value {
-    let report = run(role, SCHEMA, "doctor -o json").expect_status(0).json();
-    let mut findings = report["data"].as_array().unwrap().iter();
-    let finding = findings.find(|finding| finding["check"] == "service-boundary");
-    finding.cloned().unwrap_or_default()
-}
-
-/// The statement that a finding ends with.
-fn suggested_statement(finding: &Value) -> &str {
-    let remedies = finding["remedies"].as_array().unwrap();
-    remedies.last().unwrap().as_str().unwrap()
+    let output = dump.args(["--dbname", &role.url]).output().unwrap();
+    output
+        .status
+        .success()
+        .then(|| String::from_utf8(output.stdout).unwrap())
 }
 
 #[suite::test(era(C))]
-async fn only_a_dba_turns_row_security_on_or_off(db: TestDatabase) {
-    let reader = create_role_for(&db, SCHEMA, "", &["--read-only"]).await;
+async fn a_backup_has_the_saved_rows_of_every_service(db: TestDatabase) {
     let backup = create_backup_role(&db).await;
-    let mut screens = Screens::new();
-    let grants = || {
-        let args = ["--schema", SCHEMA, "migrate", "grants", "--role", "nobody"];
-        Whizbang::new(&db).by_owner().args(args).run()
-    };
-    assert_eq!(boundary_finding(&reader), Value::Null);
-    assert_eq!(grants().stderr, "");
-
     add_billing_service(&db).await;
-    create_role_for(&db, BILLING, "", &[]).await;
-    assert!(can_dump(&db, &backup, &[]));
-    let visible = boundary_finding(&reader);
-    assert_eq!(visible["status"], "note");
-    grants().assert_stderr_contains(suggested_statement(&visible));
+    let operator = create_role_for(&db, SCHEMA, "", &[]).await;
+    let body = json!({"p": {"salary": "mauve"}});
+    db.insert(DeadLetter::outbox().body(body)).await;
+    run(&operator, SCHEMA, "dlq hold --all --yes").expect_status(0);
+    db.execute("DELETE FROM wh_dead_letters").await;
 
-    db.execute(suggested_statement(&visible)).await;
-    create_role_for(&db, BILLING, "", &[]).await;
-    assert!(!can_dump(&db, &backup, &[]));
-    assert!(can_dump(&db, &backup, &["--enable-row-security"]));
-    let hidden = boundary_finding(&reader);
-    assert_eq!(hidden["status"], "warning");
-    assert!(hidden["finding"].as_str().unwrap().contains(&backup.name));
-    grants().assert_stderr_contains(suggested_statement(&hidden));
-
-    db.execute(suggested_statement(&hidden)).await;
-    create_role_for(&db, BILLING, "", &[]).await;
-    assert!(can_dump(&db, &backup, &[]));
-
-    // The list of backup roles includes those of other tests, which share the server.
-    for finding in [visible, hidden] {
-        let text = format!("{}\n{:#}", finding["finding"], finding["remedies"]);
-        let roles = regex_lite::Regex::new(r#"such as [^."]*"#).unwrap();
-        screens.add_text("doctor", roles.replace_all(&text, "such as ROLES"));
-    }
+    assert!(dump(&db, &backup).unwrap().contains("mauve"));
 }
 
 #[suite::test]
@@ -192,7 +132,6 @@ async fn a_copy_of_the_outbox_is_not_a_service() {
     db.execute("CREATE SCHEMA before_fix; CREATE TABLE before_fix.wh_outbox AS TABLE wh_outbox")
         .await;
 
-    assert_eq!(boundary_finding(&reader), Value::Null);
     let list = Whizbang::without_database().env("WHIZBANG_DATABASE_URL", &reader.url);
     list.args(["dlq", "list"]).run().expect_status(0);
 }
@@ -232,39 +171,84 @@ async fn no_way_of_migrating_breaks_the_backups() {
             }
 
             let case = format!("new: {is_new}, by script: {by_script}");
-            assert!(can_dump(&db, &backup, &[]), "{case}");
+            assert!(dump(&db, &backup).is_some(), "{case}");
         }
     }
 }
 
 #[suite::test]
-async fn a_database_that_has_row_security_keeps_it() {
-    for release in [Release::FOURTH, Release::FIFTH] {
-        let db = share_released_database(release).await;
-        db.execute(ENABLE_ROW_SECURITY).await;
+async fn migrating_takes_the_table_from_readers_but_not_from_backups() {
+    let db = share_released_database(Release::ELEVENTH).await;
+    let outsider = create_role_for(&db, "billing", "", &["--read-only"]).await;
+    let (name, url) = db.create_role().await;
+    let schemas = "SCHEMA orders, billing, whizbang_operator";
+    db.execute(&format!(
+        "GRANT USAGE ON {schemas} TO {name};
+         GRANT SELECT ON ALL TABLES IN {schemas} TO {name};
+         GRANT SELECT ON ALL SEQUENCES IN {schemas} TO {name}"
+    ))
+    .await;
+    let backup = Role { name, url };
+    let saved_sql = "SELECT (count(before) > 0)::text FROM whizbang_operator.items";
+    let sees_rows = async |role| query_as_role(role, saved_sql).await.unwrap().unwrap();
+    assert_eq!(sees_rows(&outsider).await, "true");
 
-        migrate(&db, &["run", "--yes"]);
+    migrate(&db, &["run", "--yes"]);
 
-        assert!(db.scalar::<bool>(HAS_ROW_SECURITY_SQL).await, "{release:?}");
-    }
+    assert_eq!(sees_rows(&outsider).await, "false");
+    assert_eq!(
+        query_as_role(&outsider, TABLE_SQL).await,
+        Err("42501".to_owned())
+    );
+    assert!(query_as_role(&backup, TABLE_SQL).await.is_ok());
 }
 
 #[suite::test]
-async fn an_outsider_cannot_approve_without_row_security_either() {
-    let db = Team::new().await.db;
-    db.insert(DeadLetter::outbox_without_stream()).await;
-    add_billing_service(&db).await;
-    let operator = create_role_for(&db, SCHEMA, "", &[]).await;
-    let outsider = create_role_for(&db, BILLING, "", &["--approver"]).await;
-    db.execute("UPDATE whizbang_operator.policy SET over_items = 0 WHERE action = 'give-up'")
-        .await;
-    run(&operator, SCHEMA, "dlq give-up --all --yes").expect_status(5);
+async fn roles_that_see_too_few_or_too_many_saved_rows_are_named() {
+    let db = share_released_database(Release::ELEVENTH).await;
+    let reader = create_role_for(&db, "orders", "", &["--read-only"]).await;
+    let (backup, _) = db.create_role().await;
+    let schemas = "SCHEMA orders, whizbang_operator";
+    db.execute(&format!(
+        "GRANT SELECT ON ALL TABLES IN {schemas} TO {backup};
+         GRANT SELECT ON ALL SEQUENCES IN {schemas} TO {backup}"
+    ))
+    .await;
 
-    assert!(!db.scalar::<bool>(HAS_ROW_SECURITY_SQL).await);
-    assert_eq!(
-        query_as_role(&outsider, APPROVE_SQL).await,
-        Err("42501".to_owned())
+    let migrated = migrate(&db, &["run", "--yes"]);
+    let grant = format!("GRANT SELECT ON whizbang_operator.all_items TO {backup};");
+    migrated.assert_stderr_contains(&grant);
+    assert!(!migrated.stderr.contains(&reader.name), "{migrated:?}");
+
+    db.execute(&grant).await;
+    db.execute(&grant.replace(&backup, &reader.name)).await;
+    let doctor = run(&reader, "orders", "doctor -o json").stdout;
+    let revoke = format!(
+        "REVOKE SELECT ON whizbang_operator.all_items FROM {};",
+        reader.name
     );
+    assert!(doctor.contains(&revoke), "{doctor}");
+    assert_eq!(doctor.matches("whizbang_operator.all_items").count(), 1);
+}
+
+#[suite::test]
+async fn row_security_works_until_the_views_replace_it() {
+    let db = share_released_database(Release::ELEVENTH).await;
+    let operator = create_role_for(&db, "orders", "", &[]).await;
+    let backup = create_backup_role(&db).await;
+    db.execute(ENABLE_ROW_SECURITY).await;
+    run(&operator, "orders", "audit list").expect_status(0);
+
+    // A policy on any other table is still an error.
+    db.execute("ALTER TABLE orders.wh_dead_letters ENABLE ROW LEVEL SECURITY")
+        .await;
+    run(&operator, "orders", "dlq list").expect_status(9);
+    db.execute("ALTER TABLE orders.wh_dead_letters DISABLE ROW LEVEL SECURITY")
+        .await;
+
+    migrate(&db, &["run", "--yes"]);
+
+    assert!(dump(&db, &backup).is_some());
 }
 
 #[suite::test]
@@ -281,7 +265,6 @@ async fn only_the_owner_applies_a_pending_security_migration() {
     refused.assert_stderr_contains("only the owner");
 
     migrate(&db, &["run", "--yes"]);
-    db.execute(ENABLE_ROW_SECURITY).await;
 
     assert_eq!(query_as_role(&operator, items_sql).await, items);
     run(&operator, "orders", "audit verify").expect_status(0);

@@ -175,7 +175,7 @@ async fn a_message_that_overtakes_during_a_replay_is_reported(db: TestDatabase) 
     let line = format!("replay {letter}");
     let replay = PausedChange::at(
         &db,
-        "INSERT ON whizbang_operator.items",
+        "INSERT ON whizbang_operator.all_items",
         "true",
         change(&db, &line).json_output(),
     )

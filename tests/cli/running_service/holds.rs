@@ -63,7 +63,7 @@ async fn a_change_that_waited_for_another_holds_the_stream_that_it_released(db: 
     db.execute(
         "CREATE FUNCTION public.linger() RETURNS trigger LANGUAGE plpgsql AS $$
          BEGIN PERFORM pg_advisory_xact_lock_shared(64); RETURN NEW; END $$;
-         CREATE TRIGGER linger BEFORE INSERT ON whizbang_operator.items
+         CREATE TRIGGER linger BEFORE INSERT ON whizbang_operator.all_items
          FOR EACH ROW WHEN (NEW.result = 'skipped') EXECUTE FUNCTION public.linger()",
     )
     .await;

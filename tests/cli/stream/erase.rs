@@ -8,10 +8,11 @@ use crate::cross_cutting::rerun::{expect_done, operation_id, promote, purge_stre
 use crate::support::change::run_change;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
-use crate::support::database::TestDatabase;
+use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::message::{BrokerImport, Message};
 use crate::support::row::Row;
+use crate::support::services::{BILLING, add_billing_service};
 
 /// Leaves copies of `secret` in a dead letter, and in operations of one transaction and of several.
 async fn insert_stream_with_secret(db: &TestDatabase, secret: &str) -> Uuid {
@@ -166,4 +167,62 @@ async fn an_import_is_erased_with_the_stream_that_its_envelope_names() {
     expect_done(&db, &["stream", "erase", "--all"]);
 
     assert_eq!(count_copies(&db, "AggregateId").await, 0);
+}
+
+const COUNT_OLD_COPIES: &str = "SELECT count(*) FROM public.wh_dead_letters";
+
+/// Purges one of two streams, each of which has three old copies in `public`.
+async fn purge_stream_with_old_copies(db: &TestDatabase) -> Uuid {
+    let purged = insert_stream_with_secret(db, "Lovelace").await;
+    insert_stream_with_secret(db, "Babbage").await;
+    db.execute("CREATE TABLE public.wh_dead_letters AS TABLE wh_dead_letters")
+        .await;
+    purge_stream(db, purged).await;
+    purged
+}
+
+#[suite::test(era(EPlus))]
+async fn old_copies_in_public_are_erased_too(db: TestDatabase) {
+    purge_stream_with_old_copies(&db).await;
+    // An earlier version has left nothing but the copies.
+    db.execute("DELETE FROM wh_dead_letters").await;
+    let (role, url) = db.create_role().await;
+    let grants = Whizbang::new(&db)
+        .by_owner()
+        .args(["migrate", "grants", "--role", &role]);
+    db.psql(&grants.run().stdout).expect_status(0);
+
+    let erased = Whizbang::without_database()
+        .env("WHIZBANG_DATABASE_URL", url)
+        .args("stream erase --all --reason r --yes".split(' '))
+        .run();
+
+    let erased = erased.expect_status(0);
+    erased.assert_stderr_contains("3 old copies");
+    assert!(!erased.stderr.contains("also wrote"), "{erased:?}");
+    assert_eq!(db.scalar::<i64>(COUNT_OLD_COPIES).await, 3);
+}
+
+#[suite::test(era(EPlus))]
+async fn a_table_that_another_service_uses_keeps_its_rows(db: TestDatabase) {
+    let purged = purge_stream_with_old_copies(&db).await.to_string();
+    let copy: Uuid = db
+        .scalar(&format!(
+            "SELECT dead_letter_id FROM wh_dead_letters WHERE stream_id = '{purged}' LIMIT 1"
+        ))
+        .await;
+    add_billing_service(&db).await;
+    db.execute(&format!("DROP TABLE {BILLING}.wh_dead_letters"))
+        .await;
+
+    for streams in ["--all", "--all", &purged] {
+        let erase = Whizbang::new(&db).by_owner().env("WHIZBANG_REASON", "r");
+        let erase = erase.args(["--schema", SCHEMA, "stream", "erase", streams, "--yes"]);
+        let erased = erase.run().expect_status(3);
+
+        erased.assert_stderr_contains(BILLING);
+        erased.assert_stderr_contains(&copy.to_string());
+        assert_eq!(count_copies(&db, "Lovelace").await, 0);
+        assert_eq!(db.scalar::<i64>(COUNT_OLD_COPIES).await, 6);
+    }
 }

@@ -1,6 +1,7 @@
 //! The rules of `dlq purge`, which deletes recovered and given-up dead letters.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -8,6 +9,7 @@ use uuid::Uuid;
 
 use super::dead_letter_ids;
 use super::rule::DeadLetterRule;
+use crate::base::duration::format_exact;
 use crate::changes::Release;
 use crate::changes::not_done;
 use crate::changes::verbs::dead_letters;
@@ -37,6 +39,22 @@ overrides! {
 pub struct PurgeOptions {
     /// The minimum time, in seconds, that the audit log keeps the deleted rows.
     pub keep_seconds: u64,
+}
+
+impl PurgeOptions {
+    fn describe_copies(&self) -> Effect {
+        let period = match self.keep_seconds {
+            0 => String::new(),
+            seconds => format!(
+                "for {}, and then ",
+                format_exact(Duration::from_secs(seconds))
+            ),
+        };
+        Effect::new(
+            format!("Its body stays in the audit log {period}until `audit prune` deletes it."),
+            format!("Their bodies stay in the audit log {period}until `audit prune` deletes them."),
+        )
+    }
 }
 
 pub struct PurgeVerb {
@@ -99,6 +117,7 @@ impl DeadLetterRule for PurgeVerb {
             let status = letter.recovery_status;
             item.effects
                 .push(Effect::detail(format!("Its status was {status}.")));
+            item.effects.push(self.options.describe_copies());
         }
 
         Ok(planned)

@@ -1,5 +1,5 @@
-//! Converts CSV from `dlq export -o csv`, possibly saved again by a spreadsheet, to the JSON of an
-//! export.
+//! Converts CSV from `dlq export -o csv` or psql, possibly saved again by a spreadsheet, to the
+//! JSON of an export.
 
 use std::collections::BTreeMap;
 use std::io::BufRead;
@@ -8,6 +8,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::file::LineError;
+use crate::base::csv::{ESCAPE_MARK_COLUMN, unescape_formula};
 use crate::error::Result;
 use crate::input::records::{self, RecordReader};
 use crate::input::table::{TableHeader, is_same_name};
@@ -19,6 +20,8 @@ pub(super) struct CsvColumns {
     header: TableHeader,
     /// In file order. A column that the table lacks keeps the name from the file.
     columns: Vec<DeadLetterColumn>,
+    /// The position of the column that marks a file whose formulas are escaped.
+    escape_mark: Option<usize>,
 }
 
 impl CsvColumns {
@@ -43,7 +46,12 @@ impl CsvColumns {
             }));
         }
 
-        Ok(Self { header, columns })
+        let escape_mark = header.index_of(ESCAPE_MARK_COLUMN);
+        Ok(Self {
+            header,
+            columns,
+            escape_mark,
+        })
     }
 
     /// Converts a record to a line of ndjson. Returns `None` for an empty record.
@@ -53,7 +61,13 @@ impl CsvColumns {
         };
 
         let mut line: BTreeMap<&str, Box<RawValue>> = BTreeMap::new();
-        for (column, field) in self.columns.iter().zip(fields) {
+        for (position, (column, mut field)) in self.columns.iter().zip(fields).enumerate() {
+            match self.escape_mark {
+                Some(mark) if mark == position => continue,
+                Some(_) => field = field.map(|text| unescape_formula(&text).to_owned()),
+                None => {}
+            }
+
             let value = RawValue::from_string(self.field_to_json(column, field))
                 .map_err(|_| LineError::in_column(&column.name, "invalid JSON"))?;
             if line.insert(&column.name, value).is_some() {
@@ -76,6 +90,8 @@ impl CsvColumns {
     fn field_to_json(&self, column: &DeadLetterColumn, field: Option<String>) -> String {
         let empty_is_a_value = column.is_text && !self.header.is_quoted();
         match field.filter(|text| !text.is_empty() || empty_is_a_value) {
+            // The server parses its own notation for arrays if it comes as a string.
+            Some(text) if column.is_array && text.starts_with('{') => Value::from(text).to_string(),
             Some(text) if column.is_json => text,
             // Data frames write integers with a trailing ".0".
             Some(text) if !column.is_text => {

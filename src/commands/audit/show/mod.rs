@@ -22,6 +22,7 @@ use crate::commands::operation::describe::{
 use crate::commands::operation::outcomes::is_worth_undoing;
 use crate::commands::operation::show::steps_if_open;
 use crate::domain::change::{ChangeAction, ItemResult};
+use crate::domain::redact::RawErrors;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
@@ -204,6 +205,7 @@ impl AuditShowArgs {
         asked_ids: &[Uuid],
     ) -> Result<ExitStatus> {
         let payload = PayloadFormatter::for_audit_log(&context.settings, self.raw);
+        let _raw_errors = self.raw.then(RawErrors::show);
         if self.raw {
             Self::exposed_messages(&operations)
                 .record(context, &self.view_reason.action_reason(&context.settings)?)

@@ -5,6 +5,7 @@ use super::table::{TABLE, format_causes};
 use crate::domain::error_activity::ActivitySummary;
 use crate::domain::error_text::headline;
 use crate::domain::judgement::ErrorCause;
+use crate::domain::redact::redact_error;
 use crate::output::format::{Column, ColumnLookup, InService, ReportKind, ReportShape};
 use crate::reporting::error_cells::{ACTIVITY, ACTIVITY_EVIDENCE, group_error_cell};
 use crate::store::service::dead_letters::groups::SignatureGroup;
@@ -42,8 +43,9 @@ fn is_new(group: &SignatureGroup) -> Option<bool> {
     group.new_in.is_some().then_some(group.is_new)
 }
 
-fn sample_error(group: &SignatureGroup) -> Option<&str> {
-    group.error.as_deref()?.lines().next()
+fn sample_error(group: &SignatureGroup) -> Option<String> {
+    let error = redact_error(group.error.as_deref()?);
+    error.lines().next().map(str::to_owned)
 }
 
 pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {

@@ -7,6 +7,7 @@ use crate::commands::dlq::list::{next_at, next_cell};
 use crate::domain::error_activity::ActivitySummary;
 use crate::domain::incarnation::NEVER_RAN;
 use crate::domain::judgement::ErrorCause;
+use crate::domain::redact::redact_error;
 use crate::output::format::{
     Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, short_type,
 };
@@ -214,8 +215,14 @@ pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
              null if there is none",
         )
         .with_cell(|row| row.describe_campaign().into()),
-        Column::new("error", "full error text")
-            .with_cell(|row| row.incarnation.full_error.clone().into()),
+        Column::new(
+            "error",
+            "full error text; secrets are redacted unless --raw is used",
+        )
+        .with_cell(|row| {
+            let error = row.incarnation.full_error.as_deref();
+            error.map(|error| redact_error(error).into_owned()).into()
+        }),
         Column::new(
             "stack",
             "stack frames that the service stored separately, innermost first",

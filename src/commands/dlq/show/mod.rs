@@ -24,6 +24,7 @@ use crate::domain::error_activity::{ActivitySummary, ErrorActivity};
 use crate::domain::filter::MessageFilter;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::judgement::ErrorCause;
+use crate::domain::redact::RawErrors;
 use crate::domain::rerun::LikelyLoss;
 use crate::domain::signature::signature;
 use crate::error::{ExitStatus, Result};
@@ -55,6 +56,7 @@ impl DlqShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let input = self.ids.read_for_lookup(context.console)?;
         let payload = self.payload.formatter(context)?;
+        let _raw_errors = self.payload.raw.then(RawErrors::show);
         let ids = &input.ids;
         let with_bodies = payload.is_some();
         let shows_screen = context.console.layout().shows_screen();

@@ -336,7 +336,7 @@ pub fn describe_hidden_items(id: Uuid, operation: &OperationProgress) -> Option<
     operation.has_hidden_items.then(|| {
         let service = &operation.service;
         format!(
-            "The items of operation {id} are hidden, because your role can't read service \
+            "The saved rows of operation {id} are hidden, because your role can't read service \
              {service}."
         )
     })

@@ -14,10 +14,6 @@ SELECT
         SELECT min(pg_get_userbyid(c.relowner)::text) FROM pg_class AS c
         WHERE c.relname = 'wh_outbox' HAVING NOT bool_or(pg_has_role(c.relowner, 'USAGE'))
     ) AS service_owner,
-    EXISTS (
-        SELECT FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace
-        WHERE n.nspname = 'whizbang_operator' AND c.relname = 'items' AND c.relrowsecurity
-    ) AS has_row_security,
     ARRAY(
         SELECT format('%I.%I', n.nspname, c.relname)
         FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace

@@ -54,7 +54,6 @@ queries! {
     ENTER_OPERATOR_SCHEMA =
         ["SELECT set_config('search_path', 'whizbang_operator, pg_temp', true)"];
 
-    DISABLE_ROW_SECURITY = [include_str!("disable_row_security.sql")];
 
     // Stores the name of the stand-alone schema for `CREATE_SERVICE` and `ENTER_SERVICE`.
     CHOOSE_SERVICE = ["SELECT set_config('whizbang.schema', $1, true)"];
@@ -71,9 +70,6 @@ queries! {
         SELECT set_config('search_path',
                           quote_ident(current_setting('whizbang.schema')) || ', pg_temp', true)"];
 }
-
-/// The migration that enables row-level security if the database has several services.
-const SERVICE_BOUNDARY_MIGRATION: i64 = 19;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
@@ -111,8 +107,6 @@ pub struct MigrationStatus {
     pub other_owner: Option<String>,
     /// The role that owns a service's outbox, unless this role has the privileges of such an owner.
     pub service_owner: Option<String>,
-    /// Whether row-level security is enabled on the audit log's items.
-    pub has_row_security: bool,
     /// All migrations that whizbang or the database has, in their order.
     pub migrations: Vec<Migration>,
     /// Every Whizbang table of the database, with its schema, quoted.
@@ -129,14 +123,6 @@ impl MigrationStatus {
     /// Whether no migration has been applied yet.
     pub fn is_new(&self) -> bool {
         self.pending().count() == self.migrations.len()
-    }
-
-    /// Whether the pending migrations may enable row-level security, which only a DBA should do.
-    fn may_enable_row_security(&self) -> bool {
-        !self.has_row_security
-            && self
-                .pending()
-                .any(|migration| migration.version == SERVICE_BOUNDARY_MIGRATION)
     }
 
     /// Fails with schema (exit code 7) if a newer whizbang migrated the database or a migration was
@@ -226,7 +212,6 @@ pub async fn fetch_status(tx: &mut ReadTx<'_>) -> Result<MigrationStatus> {
         schema_exists: schemas.schema_exists,
         other_owner: schemas.other_owner,
         service_owner: schemas.service_owner,
-        has_row_security: schemas.has_row_security,
         migrations,
         whizbang_tables: schemas.whizbang_tables,
     })
@@ -238,7 +223,6 @@ struct ExistingSchemas {
     bookkeeping_exists: bool,
     other_owner: Option<String>,
     service_owner: Option<String>,
-    has_row_security: bool,
     whizbang_tables: Vec<String>,
 }
 
@@ -279,7 +263,6 @@ pub async fn apply(connection: &mut PgConnection) -> Result<()> {
     lock_migrations(&mut transaction).await?;
     let schema_exists = false;
     migrate_operator_schema(&mut transaction, schema_exists).await?;
-    execute_raw(&mut transaction, error_context, DISABLE_ROW_SECURITY).await?;
 
     transaction
         .commit()
@@ -540,10 +523,6 @@ async fn apply_pending(
         outcomes.extend(status.pending().map(skipped_outcome));
     } else if status.pending().next().is_some() {
         migrate_operator_schema(connection, status.schema_exists).await?;
-        if status.may_enable_row_security() {
-            let error_context = "keep row-level security off";
-            execute_raw(connection, error_context, DISABLE_ROW_SECURITY).await?;
-        }
         outcomes.extend(status.pending().map(applied_outcome));
     }
 

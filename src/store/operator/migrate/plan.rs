@@ -115,10 +115,6 @@ fn operator_section(status: &MigrationStatus) -> String {
             text.push_str(&migration_section(migration));
         }
     }
-    if status.may_enable_row_security() {
-        let disable = include_str!("disable_row_security.sql").trim_end();
-        let _ = write!(text, "\n{disable};\n");
-    }
     text
 }
 

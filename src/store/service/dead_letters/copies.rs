@@ -7,6 +7,7 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
+use crate::base::csv;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::recorded::Recorded;
 use crate::domain::tables::SourceTable;
@@ -59,7 +60,9 @@ pub enum CopyFormat {
     /// One JSON object per line.
     Ndjson,
     /// RFC 4180 without the header. NULL is an empty field, and an empty string is quoted.
-    Csv,
+    /// Unless it is exact, formulas are escaped, and a last column says so. COPY can load an exact
+    /// export.
+    Csv { is_exact: bool },
 }
 
 /// The position of an export.
@@ -106,6 +109,7 @@ pub struct DeadLetterColumn {
     pub required: bool,
     /// Whether its CSV field contains JSON.
     pub is_json: bool,
+    pub is_array: bool,
     /// Whether it holds text, which may be empty.
     pub is_text: bool,
     /// Whether it holds times with their offset.
@@ -118,29 +122,25 @@ pub async fn list_columns(tx: &mut ReadTx<'_>) -> Result<Vec<DeadLetterColumn>> 
     tx.fetch_all("read the columns", statement(COLUMNS)).await
 }
 
-/// Appends one CSV record to `text`. `None` becomes an empty field, and an empty string is quoted.
-pub fn write_csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mut String) {
-    for (position, field) in fields.into_iter().enumerate() {
-        if position > 0 {
-            text.push(',');
-        }
-        let Some(field) = field else { continue };
+/// Reads the first line of a CSV export.
+pub async fn fetch_csv_header(tx: &mut ReadTx<'_>, is_exact: bool) -> Result<String> {
+    let columns = list_columns(tx).await?;
+    let names = columns.iter().map(|column| column.name.as_str());
+    let mark = (!is_exact).then_some(csv::ESCAPE_MARK_COLUMN);
 
-        if !field.is_empty() && !field.contains(['"', ',', '\n', '\r']) {
-            text.push_str(field);
-            continue;
-        }
+    let mut header = String::new();
+    csv::push_record(names.chain(mark).map(Some), &mut header);
+    Ok(header)
+}
 
-        text.push('"');
-        for (index, piece) in field.split('"').enumerate() {
-            if index > 0 {
-                text.push_str("\"\"");
-            }
-            text.push_str(piece);
-        }
-        text.push('"');
+fn push_csv_row(fields: &[Option<String>], is_exact: bool, text: &mut String) {
+    let fields = fields.iter().map(Option::as_deref);
+    if is_exact {
+        csv::push_record(fields, text);
+    } else {
+        let escaped = fields.map(|field| field.map(csv::escape_formula));
+        csv::push_record(escaped.chain([Some("yes".into())]), text);
     }
-    text.push_str("\r\n");
 }
 
 /// Evaluates the filter's signatures and verdicts once for the whole export.
@@ -189,7 +189,7 @@ pub async fn fetch_page(
 
     let sql = match format {
         CopyFormat::Ndjson => EXPORT,
-        CopyFormat::Csv => EXPORT_CSV,
+        CopyFormat::Csv { .. } => EXPORT_CSV,
     };
     let admitted = admitted.page_after(cursor.after, MAX_PAGE_ROWS as usize);
     let query =
@@ -215,12 +215,19 @@ pub async fn fetch_page(
             })
             .await?;
         }
-        CopyFormat::Csv => {
+        CopyFormat::Csv { is_exact } => {
+            let mut array_columns = Vec::new();
+            if is_exact {
+                let columns = list_columns(tx).await?.into_iter();
+                array_columns.extend(columns.filter(|it| it.is_array).map(|it| it.name));
+            }
+
+            let query = query.param("array_columns", array_columns);
             tx.for_each_row(error_context, query, |row: CsvFieldsRow| {
                 page.count += 1;
                 last = Some(row.id);
                 bytes += row.fields.iter().flatten().map(String::len).sum::<usize>();
-                write_csv_line(row.fields.iter().map(Option::as_deref), &mut page.text);
+                push_csv_row(&row.fields, is_exact, &mut page.text);
             })
             .await?;
         }
@@ -356,16 +363,6 @@ async fn read_if_valid<T>(
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn csv_distinguishes_null_from_an_empty_string() {
-        let mut text = String::new();
-        write_csv_line(
-            [None, Some(""), Some("a"), Some("b,\"c\"\nd"), None],
-            &mut text,
-        );
-        assert_eq!(text, ",\"\",a,\"b,\"\"c\"\"\nd\",\r\n");
-    }
 
     #[test]
     fn the_page_limit_is_just_above_what_fits_and_at_least_one() {

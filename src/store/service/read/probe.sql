@@ -33,7 +33,7 @@ SELECT c.relnamespace::pg_catalog.regnamespace::text AS schema, c.relname::text 
            SELECT t.tgname FROM pg_catalog.pg_trigger AS t WHERE t.tgrelid = c.oid AND NOT t.tgisinternal
        ) END AS triggers,
        c.reltuples, pg_catalog.has_table_privilege(c.oid, 'INSERT') AS insertable,
-       c.relrowsecurity AS secured, c.relrowsecurity AND pg_catalog.row_security_active(c.oid) AS filtered
+       c.relrowsecurity AND pg_catalog.row_security_active(c.oid) AS filtered
 FROM pg_catalog.pg_class AS c
 WHERE c.relname = ANY ('{
     wh_outbox, wh_inbox, wh_inbox_state, wh_perspective_events, wh_perspective_cursors, wh_active_streams,
@@ -45,14 +45,14 @@ WHERE c.relname = ANY ('{
     wh_collective_apply_progress, wh_mixed_stream_allowances,
     wh_role_assignments, wh_published_partition_assignment, wh_perspective_registry, wh_unique_emission_claims,
     wh_multi_stream_runs, wh_multi_stream_run_streams,
-    operations, items, approvals, findings, repairs, pruned, requests, notifications, jobs,
+    operations, items, all_items, masked_items, approvals, findings, repairs, pruned, requests, notifications, jobs,
     idx_outbox_stream_run, wh_dead_letters_source_lookup_idx, repairs_messages_idx, findings_quiet_idx,
     findings_probed_idx
 }'::name[])
 UNION ALL
 -- The one trigger that whizbang adapts to.
 SELECT c.relnamespace::pg_catalog.regnamespace::text, 'trg_wh_unflagged_cursor_names_no_trigger',
-       pg_catalog.has_schema_privilege(c.relnamespace, 'USAGE'), false, NULL, NULL, NULL, false, false, false
+       pg_catalog.has_schema_privilege(c.relnamespace, 'USAGE'), false, NULL, NULL, NULL, false, false
 FROM pg_catalog.pg_class AS c
 WHERE c.relname = 'wh_perspective_cursors'
   AND (SELECT true FROM pg_catalog.pg_trigger AS t
@@ -61,12 +61,12 @@ UNION ALL
 -- The service functions that whizbang adapts to.
 SELECT p.pronamespace::pg_catalog.regnamespace::text, p.proname::text || '()',
        pg_catalog.has_schema_privilege(p.pronamespace, 'USAGE'), pg_catalog.has_function_privilege(p.oid, 'EXECUTE'),
-       NULL, NULL, NULL, false, false, false
+       NULL, NULL, NULL, false, false
 FROM pg_catalog.pg_proc AS p
 WHERE p.proname = ANY ('{
     wh_instance_may_claim, wh_role_is_held, wh_partition_map_is_valid,
     wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort, wh_drop_exhausted_inbox_rows,
-    claim_orphaned_outbox, erase_items, finish_job_run, submit_request, cancel_operation, refuse_decision_of_outsider
+    claim_orphaned_outbox, erase_items, finish_job_run, submit_request, cancel_operation
 }'::name[])
   -- Every service has this claim. Only the version that takes a stream's rows in runs is of interest.
   AND (p.proname <> 'claim_orphaned_outbox' OR 'p_run_length' = ANY (p.proargnames));

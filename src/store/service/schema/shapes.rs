@@ -14,6 +14,8 @@
 //! | `outbox_part`, `dead_letters_part` | The table's, up to the scan cutoff if there is one |
 //! | `events`, `event_rows` | Stored events, with or without a lookup of their bodies |
 //! | `any_dead_letters` | The dead letters, or none if the service keeps none |
+//! | `old_dead_letters` | The copies that an upgrade from era B has left in `public`, or none |
+//! | `whizbang_operator.items` | The items of the audit log, without the contents of other services' |
 //! | `recorded_items`, `recorded_operations` | The audit log, or none before `migrate run` |
 //! | `readable_items`, `readable_operations` | The same, or none if the role can't read it |
 //! | `job_states` | What monitoring jobs remember between runs, or none if that is unreadable |
@@ -111,6 +113,12 @@ fn shape_definition(
         "deduplication_rows" => table("wh_message_deduplication"),
         "any_dead_letters" if schema.has_dead_letters() => table("wh_dead_letters"),
         "any_dead_letters" => subquery(include_str!("shapes/no_dead_letters.sql")),
+        "old_dead_letters" if schema.dead_letters_left_in_public => {
+            "public.wh_dead_letters".to_owned()
+        }
+        "old_dead_letters" => {
+            subquery("SELECT NULL::uuid AS dead_letter_id, NULL::uuid AS stream_id WHERE false")
+        }
         "dead_letters_as_sent" => subquery(include_str!("shapes/dead_letters_as_sent.sql")),
         "damaged_letters" | "damaged_deliveries" if !schema.reveals_damaging_retries() => {
             subquery("SELECT NULL::uuid AS dead_letter_id WHERE false")
@@ -131,9 +139,17 @@ fn to_subquery(sql: &str, schema: &Capabilities) -> String {
 fn audit_shape(name: &str, schema: &Capabilities) -> Option<String> {
     let subquery = |sql| to_subquery(sql, schema);
 
+    // The view `items` is a security barrier, so a join would read all of it.
+    let items = if schema.may_read_masked_items {
+        "whizbang_operator.masked_items"
+    } else {
+        "whizbang_operator.items"
+    };
+
     Some(match name {
-        "recorded_items" if schema.has_operator_schema => "whizbang_operator.items".to_owned(),
-        "readable_items" if schema.operations_readable => "whizbang_operator.items".to_owned(),
+        "whizbang_operator.items" => items.to_owned(),
+        "recorded_items" if schema.has_operator_schema => items.to_owned(),
+        "readable_items" if schema.operations_readable => items.to_owned(),
         "recorded_items" | "readable_items" => subquery(NO_ITEMS),
         "recorded_operations" if schema.has_operator_schema => {
             "whizbang_operator.operations".to_owned()

@@ -37,6 +37,14 @@ queries! {
         SELECT erased.stream_id, count(*) FROM erased GROUP BY erased.stream_id"],
         needs: ["wh_dead_letters"];
 
+    ERASE_OLD_COPIES = ["
+        WITH erased AS (
+            DELETE FROM public.wh_dead_letters AS d WHERE d.stream_id = ANY ($streams)
+            RETURNING d.stream_id
+        )
+        SELECT erased.stream_id, count(*) FROM erased GROUP BY erased.stream_id"],
+        needs: ["public.wh_dead_letters"];
+
     PURGED = [include_str!("purges/purged.sql")], needs: ["wh_dead_letters"];
 }
 
@@ -77,6 +85,20 @@ pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid
 pub async fn erase(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<BTreeMap<Uuid, i64>> {
     let erase = statement(ERASE).param("streams", streams.to_vec());
     let counts: Vec<(Uuid, i64)> = tx.fetch_all("delete the dead letters", erase).await?;
+    Ok(counts.into_iter().collect())
+}
+
+/// Like [`erase`], for the old copies in `public`. Deletes nothing if a service uses that table.
+pub async fn erase_old_copies(
+    tx: &mut AuditedTx<'_>,
+    streams: &[Uuid],
+) -> Result<BTreeMap<Uuid, i64>> {
+    if streams.is_empty() || !tx.capabilities().has_unused_old_dead_letters() {
+        return Ok(BTreeMap::new());
+    }
+
+    let erase = statement(ERASE_OLD_COPIES).param("streams", streams.to_vec());
+    let counts: Vec<(Uuid, i64)> = tx.fetch_all("delete the old copies", erase).await?;
     Ok(counts.into_iter().collect())
 }
 

@@ -100,6 +100,7 @@ async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
          GRANT ALL ON ALL TABLES IN SCHEMA orders_svc TO {role};
          GRANT ALL ON {dead_letters}.wh_dead_letters TO {role};
          GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA orders_svc, public TO {role};
+         GRANT EXECUTE ON FUNCTION whizbang_operator.hidden_operations TO {role};
          GRANT SELECT, INSERT, UPDATE
            ON whizbang_operator.operations, whizbang_operator.items TO {role}"
     ))

@@ -3,6 +3,7 @@
 pub mod assertion;
 pub mod holders;
 pub mod private_functions;
+pub mod saved_rows;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -468,6 +469,10 @@ pub async fn fetch_required(
     let needed = statement(NEEDED)
         .param("service", service.clone())
         .param("shares_public", tx.capabilities().dead_letters_in_public)
+        .param(
+            "erases_old_copies",
+            tx.capabilities().has_unused_old_dead_letters(),
+        )
         .param("verbs", required.column(|row| row.verb))
         .param("kinds", required.column(|row| row.kind))
         .param("names", required.column(|row| row.name))

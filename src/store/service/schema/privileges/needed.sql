@@ -18,7 +18,8 @@ WITH RECURSIVE need AS (
     FROM searched_schema AS s
     JOIN pg_class AS c ON c.relnamespace = s.oid
     WHERE c.relkind IN ('r', 'p', 'v', 'S')
-      AND (c.relname LIKE 'wh\_%' OR s.nspname = 'whizbang_operator')
+      -- `all_items` has the saved rows of every service, so roles get only its views.
+      AND (c.relname LIKE 'wh\_%' OR s.nspname = 'whizbang_operator' AND c.relname <> 'all_items')
     ORDER BY s.nspname = 'whizbang_operator', c.relname, s.is_service DESC
 ), routine AS (
     SELECT p.oid, p.proname::text AS name, s.nspname::text AS schema, p.prorettype = 'trigger'::regtype AS is_trigger,
@@ -132,6 +133,11 @@ SELECT 'read', 'table', 'public', 'public.wh_dead_letters', 'SELECT', has_table_
        'public.wh_dead_letters'
 FROM pg_class
 WHERE relname = 'wh_dead_letters' AND relnamespace = to_regnamespace('public') AND oid NOT IN (SELECT oid FROM relation)
+UNION ALL
+SELECT 'erase', 'table', 'public', 'public.wh_dead_letters', 'DELETE', has_table_privilege(oid, 'DELETE'),
+       'public.wh_dead_letters'
+FROM pg_class
+WHERE $erases_old_copies AND relname = 'wh_dead_letters' AND relnamespace = to_regnamespace('public')
 UNION ALL
 -- Each verb needs its writes, and to call its functions. A trigger's function needs no EXECUTE.
 SELECT verb, CASE WHEN is_sequence THEN 'sequence' ELSE 'table' END, schema, format('%I.%I', schema, name), privilege,
