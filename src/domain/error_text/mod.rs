@@ -23,7 +23,7 @@ pub(super) use self::exception::DotNetException;
 pub use self::frames::StackFrame;
 pub(super) use self::message::useful_parts;
 use self::worker_text::unwrap_error;
-pub(super) use self::worker_text::{claims_during_outage, last_error};
+pub(super) use self::worker_text::{LAST_ERROR_SEPARATORS, claims_during_outage, last_error};
 use super::redact::redact_error;
 use crate::base::text::{counted, first_chars};
 

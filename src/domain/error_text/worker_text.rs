@@ -3,7 +3,7 @@
 use super::exception::starts_with_type;
 
 /// The separators, by era, between the worker's own text and the row's last error (facts §3.1).
-const LAST_ERROR_SEPARATORS: [&str; 2] = [" — last error: ", ", last error: "];
+pub const LAST_ERROR_SEPARATORS: [&str; 2] = [" — last error: ", ", last error: "];
 
 /// Returns the error itself, so that it reads alike wherever it was stored. A text that has nothing
 /// but the worker's own words is returned whole.

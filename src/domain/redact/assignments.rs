@@ -76,6 +76,8 @@ pub(super) fn find_sensitive_value(
     }
 
     let value = match separator {
+        // The document was cut off within the value.
+        '>' if before.ends_with("><") && !rest.contains('<') => 0..find_next_frame(rest),
         '>' => 0..rest.find(&format!("</{key}>"))?,
         _ if in_url => {
             let end = rest.find(|c: char| c.is_whitespace() || "&\"'".contains(c));

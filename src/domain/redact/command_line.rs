@@ -15,8 +15,8 @@ const PARAMETERS_WITH_AT: [&str; 4] = ["user", "dbname", "options", "application
 /// whatever else would be redacted in an error.
 pub fn redact_argv(argv: &[String], redactor: &Redactor) -> Vec<String> {
     redact_arguments(argv, redactor, |argument| {
-        // A regular expression escapes the dots of an email address.
-        let plain = argument.replace("\\.", ".");
+        // A regular expression escapes the punctuation of an email address.
+        let plain = argument.replace('\\', "").replace("[.]", ".");
         let redacted = redactor.redact_text(&redact_urls_in(&plain));
         if redacted == plain {
             argument.to_owned()
@@ -212,6 +212,16 @@ fn redact_urls_in(text: &str) -> String {
 mod tests {
     use super::*;
     use proptest::prelude::*;
+
+    #[test]
+    fn an_address_is_redacted_in_a_regular_expression_too() {
+        let redact = |it: &str| redact_argv(&[it.to_owned()], &Redactor::default()).concat();
+
+        for pattern in [r"jane\.roe\+shop@my\-shop\.com", "jane[.]roe@example[.]com"] {
+            assert_eq!(redact(pattern), REDACTED);
+        }
+        assert_eq!(redact(r"timeout \d+[.]"), r"timeout \d+[.]");
+    }
 
     #[test]
     fn only_the_password_of_a_url_is_redacted() {

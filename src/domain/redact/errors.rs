@@ -11,6 +11,7 @@ use std::sync::{LazyLock, PoisonError, RwLock};
 use serde_json::Value;
 
 use super::Redactor;
+use crate::domain::error_text::LAST_ERROR_SEPARATORS;
 
 static RULES: LazyLock<RwLock<Redactor>> = LazyLock::new(RwLock::default);
 
@@ -84,10 +85,15 @@ fn is_plain_frame(line: &str) -> bool {
         && !line.contains(": ")
 }
 
-/// Keeps the last line break, which an unclosed quotation would take with it.
+/// Redacts each of the errors that a worker has joined by itself, so that no value runs into the
+/// next. Keeps the last line break, which an unclosed quotation would take with it.
 fn redact_lines(rules: &Redactor, lines: &str) -> String {
     let text = lines.trim_end_matches(['\r', '\n']);
-    rules.redact_text(text) + &lines[text.len()..]
+    let [dash, comma] = LAST_ERROR_SEPARATORS;
+    let redact_each = |text: &str| {
+        Vec::from_iter(text.split(comma).map(|error| rules.redact_text(error))).join(comma)
+    };
+    Vec::from_iter(text.split(dash).map(redact_each)).join(dash) + &lines[text.len()..]
 }
 
 #[cfg(test)]
@@ -105,6 +111,17 @@ mod tests {
         };
 
         assert_eq!(redact_error(&trace("mauve")), trace("[redacted]"));
+    }
+
+    #[test]
+    fn an_error_that_a_worker_repeats_keeps_its_cause() {
+        for separator in LAST_ERROR_SEPARATORS {
+            let twice = |error: &str| [error, error].join(separator);
+            let harmless = twice("Could not send email: Connection refused");
+
+            assert_eq!(redact_error(&harmless), harmless);
+            assert_eq!(redact_error(&twice("pwd=mauve")), twice("pwd=[redacted]"));
+        }
     }
 
     #[test]

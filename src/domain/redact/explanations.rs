@@ -39,6 +39,8 @@ pub(super) fn is_explained(before: &str, key: &str, rest: &str) -> bool {
     // A value would end at these too.
     let line = rest.split(['\n', ';']).next().unwrap_or_default();
     let line = line.split(" ---> ").next().unwrap_or_default();
+    // An AggregateException lists its errors in parentheses.
+    let line = line.split(") (").next().unwrap_or_default();
     let words = line.split_whitespace();
     let words = Vec::from_iter(words.map(|word| word.trim_matches(['(', ')', '.', ',', ':'])));
     let Some((first, others)) = words.split_first() else {

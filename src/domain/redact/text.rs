@@ -123,6 +123,7 @@ mod tests {
                 "Authorization: ⟦Digest abc⟧\nAccept: text/plain",
                 "Login { Password = ⟦made up⟧, Tries = 3 }",
                 "<Login><Password>⟦made up⟧</Password></Login>",
+                "cut off at <Login><Password>⟦made⟧",
                 "A.OuterException: token=⟦abc⟧ ---> A.InnerException: late",
             ],
         );
@@ -149,6 +150,7 @@ mod tests {
                 "Validation failed:\n -- Address.Street: 番地が正しくありません (SO-17)\n \
                  -- Email: 'Email' can't be ⟦erika@example.org⟧.\n -- Password: ⟦not hunter2⟧",
                 "Unexpected token: StartObject. Path: $.Total",
+                "(Could not send email: Connection refused) (Could not charge card: declined)",
                 "failed to send email: 550 Mailbox ⟦erika@example.org⟧ unavailable",
                 "Cannot assign requested address: 10.0.0.4:5672",
                 "home node 'rabbit@mq-0.mq.svc.cluster.local' of durable queue 'orders' is down",
