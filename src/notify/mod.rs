@@ -13,13 +13,9 @@ use std::time::Duration;
 
 use self::causes::CausePurpose;
 use self::post::PostFailure;
-use crate::domain::alert::{
-    Alert, AlertEvent, AlertHistory, AlertProblem, COMMAND_FAILED, Patience, PostDecision, decide,
-};
-use crate::domain::check::CheckState;
+use crate::domain::alert::{Alert, AlertEvent, AlertHistory, PostDecision, decide};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
-use crate::invocation::suggest::command;
 use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::session::launch::{Launch, StartClock};
@@ -27,9 +23,6 @@ use crate::settings::{Webhook, load_fleet_profiles, load_redactor};
 
 /// The timeout for each connection to the database.
 const DATABASE_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// Every key of a problem begins with this.
-pub const EVERY_KEY: &str = "";
 
 /// Where to post a command's result, and how to avoid posting it twice.
 pub struct NotifyOptions {
@@ -104,28 +97,7 @@ fn failure_alert(options: &NotifyOptions, error: &Error, launch: &Launch) -> Ale
     let subject = flags.fleet.as_deref().or(profile);
 
     let alert = Alert::new(options.source, subject.unwrap_or("the database").to_owned());
-    with_failure(alert, error, profile)
-}
-
-/// Adds the error that has ended the alert's command.
-pub fn with_failure(mut alert: Alert, error: &Error, profile: Option<&str>) -> Alert {
-    let command = command!("doctor").in_profile(profile).line();
-    let problem = AlertProblem {
-        key: Some(COMMAND_FAILED.to_owned()),
-        patience: match error.status() {
-            ExitStatus::Timeout if alert.source == "check" => Patience::SecondRun,
-            _ => Patience::None,
-        },
-        ..AlertProblem::new(
-            CheckState::Unknown,
-            error.message_with_causes(),
-            Some(command),
-        )
-    };
-
-    alert.problems.push(problem);
-    alert.unchecked = vec![EVERY_KEY.to_owned()];
-    alert
+    alert.with_failure(error, profile)
 }
 
 struct Notifier<'n> {

@@ -256,9 +256,10 @@ fn the_layers_of_the_store_use_only_those_below_them() {
 }
 
 /// The only statements that change rows in the service's tables.
-const CHANGES: [&str; 10] = [
+const CHANGES: [&str; 11] = [
     "service/writes/progress/write.sql",
     "service/writes/purges::ERASE",
+    "service/writes/purges::ERASE_OLD_COPIES",
     "service/writes/recovery/keep_out_of_scan.sql",
     "service/writes/rows/insert.sql",
     "service/writes/rows/insert_inbox.sql",

@@ -3,7 +3,7 @@
 use super::report::StepReport;
 use super::steps::{FOUND_MESSAGE, RunbookRun, SKIPPED_MESSAGE, without_fail_if_new};
 use crate::base::text::counted;
-use crate::domain::alert::{Alert, AlertProblem};
+use crate::domain::alert::{Alert, AlertProblem, EVERY_KEY};
 use crate::domain::check::CheckState;
 use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
@@ -11,7 +11,6 @@ use crate::domain::runbook::{RunbookStep, StepNews, StepOutput, StepResult};
 use crate::error::{Error, ExitStatus};
 use crate::invocation::shell::quote_argument;
 use crate::invocation::suggest::{SuggestedCommand, command};
-use crate::notify;
 use crate::session::context::Context;
 
 /// Builds the alert, which names the failed step and a command that shows why it failed.
@@ -58,10 +57,10 @@ pub(super) fn after_failure(
 ) -> Option<Alert> {
     alert.problems.clear();
     if error.status() != ExitStatus::Interrupted {
-        return Some(notify::with_failure(alert, error, profile));
+        return Some(alert.with_failure(error, profile));
     }
 
-    alert.unchecked = vec![notify::EVERY_KEY.to_owned()];
+    alert.unchecked = vec![EVERY_KEY.to_owned()];
     let note = "The job was stopped before it had finished.";
     alert.notes.push(note.to_owned());
     (!alert.receipts.is_empty()).then_some(alert)

@@ -17,9 +17,13 @@ use super::redact::Redactor;
 use super::signature::ErrorGroupKey;
 use crate::base::instant::Instant;
 use crate::base::text::truncate_width;
+use crate::error::{Error, ExitStatus};
+use crate::invocation::suggest::command;
 
 /// The key of the problem that the command itself has failed.
 pub const COMMAND_FAILED: &str = "error";
+/// Every key of a problem begins with this.
+pub const EVERY_KEY: &str = "";
 /// How many names one problem may have. If the history has no room for them, every run posts.
 pub const MAX_TRACKED_NAMES: usize = 200;
 const MAX_HEADLINE_WIDTH: usize = 120;
@@ -200,6 +204,28 @@ pub enum AlertEvent {
 }
 
 impl Alert {
+    /// Adds the error that has ended the alert's command.
+    #[must_use]
+    pub fn with_failure(mut self, error: &Error, profile: Option<&str>) -> Self {
+        let command = command!("doctor").in_profile(profile).line();
+        let problem = AlertProblem {
+            key: Some(COMMAND_FAILED.to_owned()),
+            patience: match error.status() {
+                ExitStatus::Timeout if self.source == "check" => Patience::SecondRun,
+                _ => Patience::None,
+            },
+            ..AlertProblem::new(
+                CheckState::Unknown,
+                error.message_with_causes(),
+                Some(command),
+            )
+        };
+
+        self.problems.push(problem);
+        self.unchecked = vec![EVERY_KEY.to_owned()];
+        self
+    }
+
     pub fn new(source: &'static str, subject: String) -> Self {
         Self {
             source,

@@ -337,7 +337,7 @@ mod tests {
             ),
             (
                 &["--reason", "see https://wiki/x: mail a@b.c"],
-                &["--reason", "see https://wiki/x: mail a@b.c"],
+                &["--reason", "see https://wiki/x: mail [redacted]"],
             ),
             (
                 &["--reason=was postgres://u:p@h/d then"],

@@ -371,6 +371,10 @@ mod tests {
             running: vec!["PAID".to_owned()],
             ..checkout_definition()
         };
+        let not_listing = SagaDefinition {
+            running: Vec::new(),
+            ..checkout_definition()
+        };
         for (state, terminal, is_unlisted) in [
             (Some("PAID"), None, false),
             (Some("FAILED"), None, false),
@@ -384,7 +388,7 @@ mod tests {
             let saga = saga(state, terminal);
             let found = listing.find_unlisted_state(&saga);
             assert_eq!(found.is_some(), is_unlisted, "{state:?}");
-            assert_eq!(checkout_definition().find_unlisted_state(&saga), None);
+            assert_eq!(not_listing.find_unlisted_state(&saga), None);
         }
     }
 
