@@ -568,7 +568,9 @@ impl Actor {
     /// Adds the other environment to an operation's selection, where the policy looks for it.
     pub fn add_second_environment(&self, selection: &Value) -> Value {
         let mut selection = selection.clone();
-        if let (Some(name), Some(fields)) = (self.environments.get(1), selection.as_object_mut()) {
+        if let Some(name) = self.environments.get(1)
+            && let Some(fields) = selection.as_object_mut()
+        {
             fields.insert("environment".to_owned(), name.as_str().into());
         }
         selection

@@ -45,8 +45,9 @@ impl StoppedItems {
     }
 
     fn draw(&self) -> Screen {
-        let mut decisions = self.by_decision.keys();
-        if let (Some(how), None) = (decisions.next(), decisions.next()) {
+        if self.by_decision.len() == 1
+            && let Some(how) = self.by_decision.keys().next()
+        {
             let messages = counted(self.count, "message was", "messages were");
             return Screen::with_headline(format!("{messages} {how}."));
         }

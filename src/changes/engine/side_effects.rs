@@ -25,7 +25,9 @@ pub(super) async fn observe(
     let mut outcomes = write(tx).await?;
 
     let mut written = TableWrites::read(tx).await?.tables_written_since(&before);
-    if let (Some(tables), ChangeAction::Erase) = (&mut written, tx.action()) {
+    if tx.action() == ChangeAction::Erase
+        && let Some(tables) = &mut written
+    {
         // An erasure deletes the old copies of dead letters on purpose.
         tables.retain(|table| table != "public.wh_dead_letters");
     }

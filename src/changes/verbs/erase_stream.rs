@@ -175,8 +175,8 @@ fn describe_effects(erased: StreamLeftovers) -> Vec<Effect> {
     if erased.old_copies > 0 {
         let copies = counted(erased.old_copies, "old copy", "old copies");
         effects.push(Effect::risk(
-            format!("It also deletes {copies} in public.wh_dead_letters."),
-            "It also deletes their old copies in public.wh_dead_letters.",
+            format!("This deletes {copies} in public.wh_dead_letters."),
+            "This deletes their old copies in public.wh_dead_letters.",
         ));
     }
     effects

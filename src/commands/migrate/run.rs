@@ -285,7 +285,8 @@ async fn warn_about_misfit_roles(context: &mut Context<'_>) {
         .read_without_service(saved_rows::list_misfit_roles);
     // The migration has succeeded, and `doctor` reports the same.
     for role in roles.await.unwrap_or_default() {
-        let (problem, remedy) = (role.describe(), role.remedy());
+        let problem = role.describe();
+        let remedy = role.remedy();
         context
             .console
             .warn(&format!("{problem}; to change that, run `{remedy}`"));

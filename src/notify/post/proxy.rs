@@ -21,13 +21,17 @@ pub(super) fn choose(url: &Uri, env: &Env) -> Result<Option<ChosenProxy>> {
     const HTTP: [&str; 2] = ["HTTP_PROXY", "http_proxy"];
     const ALL: [&str; 2] = ["ALL_PROXY", "all_proxy"];
 
+    if is_exempt(url, env) {
+        return Ok(None);
+    }
+
     let variables: &[_] = match url.scheme_str() {
         Some("https") => &[HTTPS, ALL, HTTP],
         _ => &[HTTP, ALL],
     };
     let mut variables = variables.iter().flatten();
     let found = variables.find_map(|&variable| Some((variable, env.var(variable)?)));
-    let Some((variable, address)) = found.filter(|_| !is_exempt(url, env)) else {
+    let Some((variable, address)) = found else {
         return Ok(None);
     };
 
