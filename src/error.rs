@@ -69,7 +69,7 @@ impl ExitStatus {
         (Self::Usage, "invalid command line"),
         (
             Self::Partial,
-            "partial success: some items did not complete or ids were not found",
+            "partial success: some items did not complete, ids were not found, or a post was lost",
         ),
         (Self::Empty, "nothing matched (only with --fail-if-empty)"),
         (

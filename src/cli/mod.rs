@@ -38,7 +38,9 @@ use crate::invocation::suggest::{
 use crate::invocation::{CommandId, Flag, Invocation, unquoted_reason};
 use crate::notify;
 use crate::output::format::{Format, Layout};
-use crate::output::terminal::{Console, StandardStreams, is_closed_pipe};
+use crate::output::terminal::{
+    Console, OutputFailure, StandardStreams, is_closed_pipe, output_error,
+};
 use crate::platform::terminal::{IS_UNICODE_BY_DEFAULT, enable_escape_sequences};
 use crate::runner::{self, CommandDispatch};
 use crate::session::context::Context;
@@ -87,7 +89,7 @@ fn run_hosted(command: HostedCommand) -> Conclusion {
 fn parse_and_run(
     argv: &[OsString],
     env: Env,
-    streams: StandardStreams,
+    mut streams: StandardStreams,
     stop_switch: Option<StopSwitch>,
 ) -> Conclusion {
     let on_terminal = streams.stdin_is_terminal && streams.stderr_is_terminal;
@@ -108,6 +110,16 @@ fn parse_and_run(
     let now = clock.as_ref().map_or(Instant::Infinity, |clock| clock.now);
     let layout = build_layout(command.invocation.command, &globals, &env, &streams, now);
     let colour_notes = should_use_colour(globals.output.no_color, &env, streams.stderr_is_terminal);
+    // A post and the exit code of a gate are results of their own, which a full disk or a closed
+    // pipe must not change.
+    let output_failure = OutputFailure::default();
+    let has_other_result = [Flag::Notify, Flag::FailIfFound, Flag::FailIfNew]
+        .into_iter()
+        .any(|flag| command.invocation.has(flag));
+    // Any step of a runbook can be a gate.
+    if has_other_result || command.invocation.command == CommandId::Runbook {
+        streams.stdout = output_failure.tolerate(streams.stdout);
+    }
     let mut console = Console::new(streams, layout, globals.output.quiet, colour_notes);
 
     let mut suggested_flags =
@@ -122,7 +134,7 @@ fn parse_and_run(
     suggested_flags.set_for_thread();
     set_interactive(console.is_interactive());
 
-    let conclusion = clock
+    let mut conclusion = clock
         .and_then(|clock| {
             let launch = Launch {
                 globals,
@@ -138,6 +150,14 @@ fn parse_and_run(
             let error = ArgumentPasswords::find(&to_lossy_strings(argv)).hide_in(error);
             failure_mode.report(&mut console, &error, is_step).into()
         });
+    if let Some(error) = output_failure.take().map(output_error)
+        && !is_closed_pipe(&error)
+    {
+        console.error(&error);
+        if conclusion.status == ExitStatus::Ok {
+            conclusion.status = failure_mode.status_of(&error);
+        }
+    }
     console.print_next_steps();
     conclusion
 }
@@ -178,6 +198,13 @@ impl FailureMode {
             | CommandEffect::Previews
             | CommandEffect::Changes
             | CommandEffect::Continues => Self::Strict,
+        }
+    }
+
+    fn status_of(self, error: &Error) -> ExitStatus {
+        match self {
+            Self::Plugin { .. } => ExitStatus::CHECK_UNKNOWN,
+            Self::IgnoresClosedPipe | Self::Strict => error.status(),
         }
     }
 
@@ -246,6 +273,10 @@ fn execute(
     let passwords = ArgumentPasswords::find(&launch.argv);
     let is_step = runbook::is_step(env);
     let exits_zero = matches!(&command.args, TopLevelCommand::Check(check) if check.exit_zero);
+    let metrics = match &command.args {
+        TopLevelCommand::Metrics(metrics) => Some(metrics.clone()),
+        _ => None,
+    };
 
     let result = if let Some(name) = launch.globals.connection.fleet.clone() {
         fleet::run(&name, command, launch, console)
@@ -255,6 +286,10 @@ fn execute(
         run_on_database(command, launch, console, short_ids)
     };
     let result = result.map_err(|error| passwords.hide_in(error));
+    if let Some(metrics) = metrics.filter(|_| result.is_err()) {
+        // The command's own error is the one to report.
+        let _ = metrics.mark_down();
+    }
 
     // Print the result before posting it, which may take a while.
     let mut conclusion = match &result {
@@ -270,6 +305,8 @@ fn execute(
         } else {
             ExitStatus::CHECK_UNKNOWN
         };
+    } else if !is_delivered && conclusion.status == ExitStatus::Ok {
+        conclusion.status = ExitStatus::Partial;
     }
 
     Ok(conclusion)

@@ -11,7 +11,6 @@ use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::promote::{PromoteOptions, PromoteVerb, PromotedFate};
 use crate::commands::message::report::MessageReportArgs;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::damage::{REPAIR_PAGE, REPLAY_DAMAGED};
 use crate::domain::failure_reason::FailureReason;
@@ -45,14 +44,9 @@ pub struct PromoteArgs {
     #[arg(long, value_name = "TEXT")]
     generation: Option<String>,
     /// The service's maximum number of attempts; with --let-service-recover, a message that has
-    /// reached it is recorded as max-attempts-exceeded
-    #[arg(
-        long,
-        value_name = "N",
-        default_value_t = DEFAULT_MAX_ATTEMPTS,
-        value_parser = at_least(1_i32)
-    )]
-    max_attempts: i32,
+    /// reached it is recorded as max-attempts-exceeded [default: the profile's `max_attempts`, or 10]
+    #[arg(long, value_name = "N", value_parser = at_least(1_i32))]
+    max_attempts: Option<i32>,
     /// Give up on the messages so they are never retried, instead of holding them for a decision
     #[arg(long, conflicts_with = "let_service_recover")]
     give_up: bool,

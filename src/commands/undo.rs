@@ -16,7 +16,6 @@ use crate::changes::selection::PostponedArgs;
 use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::undo::{UndoPurpose, UndoSettings, UndoVerb, check_undoable};
 use crate::changes::{self, SelectedItems};
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::ItemOutcome;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
@@ -39,14 +38,14 @@ pub struct UndoArgs {
     #[arg(long, help_heading = "Guards")]
     reset_attempts: bool,
     /// The service's maximum number of attempts; used to warn about messages that have none left
+    /// [default: the profile's `max_attempts`, or 10]
     #[arg(
         long,
         help_heading = "Guards",
         value_name = "N",
-        default_value_t = DEFAULT_MAX_ATTEMPTS,
         value_parser = at_least(1_i32)
     )]
-    max_attempts: i32,
+    max_attempts: Option<i32>,
     /// Include dead letters of scheduled messages that must run only once; they may run twice
     #[arg(long, help_heading = "Guards")]
     break_at_most_once: bool,

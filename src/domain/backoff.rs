@@ -19,8 +19,6 @@ pub const ATTEMPTS_AT_MAX_DELAY: i64 = 4;
 
 /// From how many attempts a message has shown that its failure is no accident.
 pub const REPEATED_FAILURE: i32 = 2;
-/// The service's default for the number of attempts, in all three tables.
-pub const DEFAULT_MAX_ATTEMPTS: i32 = 10;
 
 /// The delay after the failure that brought the counter to `attempts`:
 /// 30 s × min(2^min(attempts, 10), 10).
@@ -87,7 +85,7 @@ pub fn total_delay(first: i64, last: i64) -> Duration {
 }
 
 /// The counter after the last try that still runs and fails.
-fn last_try_count(counter: RetryCounter, cap: i32) -> i64 {
+pub(super) fn last_try_count(counter: RetryCounter, cap: i32) -> i64 {
     let cap = i64::from(cap);
     match counter {
         RetryCounter::Failures => cap + 1,

@@ -12,6 +12,7 @@ use super::signature::ErrorGroupKey;
 use super::status_filter::StatusFilter;
 use crate::base::duration;
 use crate::base::instant::Instant;
+use crate::domain::attempt_limit::PoisonThreshold;
 
 /// The failed messages that a check counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,9 +22,7 @@ pub enum FailedMessages {
         /// Only those that are at most this old.
         within: Option<Duration>,
     },
-    PoisonCandidates {
-        min_attempts: i32,
-    },
+    PoisonCandidates(PoisonThreshold),
 }
 
 impl FailedMessages {
@@ -37,7 +36,10 @@ impl FailedMessages {
                 ),
                 None => format!("--status {status}"),
             },
-            Self::PoisonCandidates { min_attempts } => format!("--min-attempts {min_attempts}"),
+            // Thresholds that differ are those of the profile, which `poison list` has by default.
+            Self::PoisonCandidates(threshold) => threshold
+                .as_flag()
+                .map_or_else(String::new, |attempts| format!("--min-attempts {attempts}")),
         }
     }
 

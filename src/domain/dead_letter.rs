@@ -6,8 +6,12 @@ use super::dead_letter_state::DeadLetterState;
 use super::failure_reason::FailureReason;
 use super::status::{Disposition, RecoveryStatus};
 use super::tables::{SourceTable, WorkTable};
+use crate::base::duration::format_largest_unit;
 use crate::base::instant::Instant;
 use crate::domain::recorded::Recorded;
+
+/// What a retry that has been due for a day shows, as a clause.
+pub const RECOVERY_IS_BEHIND: &str = "the service's recovery is off or too slow";
 
 /// The generation of a promoted message if nothing shows that of the service.
 pub const PLACEHOLDER_GENERATION: &str = "unknown";
@@ -62,6 +66,8 @@ pub struct DeadLetter {
     /// The dead letter that took this one's place, after the message was requeued and failed again.
     /// It may have been deleted since.
     pub replaced_by: Option<Uuid>,
+    /// Since when the service's retry has been due, if that is more than a day (facts §22.2).
+    pub overdue_since: Option<Instant>,
     /// The service's own fingerprint of the error.
     pub error_fingerprint: Option<String>,
 }
@@ -128,6 +134,21 @@ impl DeadLetter {
         );
         let source = self.source_table.known();
         is_refusal && source == Some(SourceTable::Inbox) && self.attempts > 0
+    }
+
+    /// Says that the service's retry is long overdue, if it is, in whole sentences.
+    pub fn describe_overdue_retry(&self, now: Instant) -> Option<String> {
+        let wait = format_largest_unit(now.since(self.overdue_since?)?);
+        Some(format!(
+            "Its retry has been due for {wait}, so {RECOVERY_IS_BEHIND}."
+        ))
+    }
+
+    /// Whether it was given up without a disposition, as the service does (facts §22.2).
+    pub fn is_given_up_by_service(&self) -> bool {
+        self.state == DeadLetterState::GivenUp
+            && self.disposition != Disposition::MARK_PERMANENTLY_FAILED
+            && self.disposition != Disposition::HOLD_INDEFINITELY
     }
 
     /// The key that sorts dead letters from oldest to newest.

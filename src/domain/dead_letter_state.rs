@@ -1,6 +1,8 @@
 //! The states of a dead letter as people see them. Every screen uses these words and counts.
 
-use super::dead_letter::{DeadLetter, NextRecovery, is_build, is_default_generation};
+use super::dead_letter::{
+    DeadLetter, NextRecovery, RECOVERY_IS_BEHIND, is_build, is_default_generation,
+};
 use super::recovery_policy::{PolicyStep, next_step};
 use super::status::Disposition;
 use super::tables::SourceTable;
@@ -127,6 +129,8 @@ impl DeadLetterState {
 pub struct DeadLetterTotals {
     pub needs_decision: u64,
     pub will_be_retried: u64,
+    /// Those of `will_be_retried` that have been due for more than a day.
+    pub overdue: u64,
     pub held_until_deploy: u64,
     pub on_hold: u64,
     pub promoted: u64,
@@ -155,6 +159,7 @@ impl DeadLetterTotals {
     pub fn merge(&mut self, other: Self) {
         self.needs_decision += other.needs_decision;
         self.will_be_retried += other.will_be_retried;
+        self.overdue += other.overdue;
         self.held_until_deploy += other.held_until_deploy;
         self.on_hold += other.on_hold;
         self.promoted += other.promoted;
@@ -168,6 +173,19 @@ impl DeadLetterTotals {
 
     /// Gives the total and its parts: `12 dead letters: 10 need a decision, 2 on hold.`
     pub fn describe(self) -> String {
+        match self.describe_overdue() {
+            Some(overdue) => format!("{} {overdue}", self.describe_parts()),
+            None => self.describe_parts(),
+        }
+    }
+
+    pub fn describe_overdue(self) -> Option<String> {
+        let retries = counted(self.overdue, "retry has", "retries have");
+        (self.overdue > 0)
+            .then(|| format!("{retries} been due for over a day, so {RECOVERY_IS_BEHIND}."))
+    }
+
+    fn describe_parts(self) -> String {
         let parts = [
             (self.needs_decision, "needs a decision", "need a decision"),
             (self.will_be_retried, "will be retried", "will be retried"),

@@ -16,6 +16,7 @@ use super::tables::{SourceTable, WorkTable};
 use crate::base::glob::Glob;
 use crate::base::json_path::WhereClause;
 use crate::base::time_bound::TimeBound;
+use crate::domain::attempt_limit::PoisonThreshold;
 
 /// The hint for a search that found nothing, and whose text may have been copied from a list.
 pub const SHORTENED_ERRORS_HINT: &str =
@@ -195,8 +196,18 @@ pub struct WorkFilter {
     pub failed_only: bool,
     /// Only rows with the Failed bit, even if `retry` has cleared their schedule.
     pub has_failed: bool,
+    /// Only the poison candidates.
+    pub poison_threshold: Option<PoisonThreshold>,
     /// Whether it names a number of attempts that may be zero, or messages by their contents.
     pub asks_for_unattempted: bool,
+}
+
+impl WorkFilter {
+    /// The fewest attempts that a row of this table needs, if there is a minimum.
+    pub fn min_attempts(&self, table: WorkTable) -> Option<i32> {
+        let threshold = self.poison_threshold.map(|it| it.of(table));
+        self.messages.attempts.min.max(threshold)
+    }
 }
 
 /// Inclusive bounds on the number of attempts.

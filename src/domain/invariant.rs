@@ -238,7 +238,7 @@ impl BuiltInInvariant {
                  run it twice"
             }
             Self::PastCapWithoutError => {
-                "every row that was claimed more than 10 times has reported an error"
+                "every row that was claimed more often than its limit allows has reported an error"
             }
             Self::StreamBlockedForEver => {
                 "no stream is stuck behind a failed at-most-once scheduled message"

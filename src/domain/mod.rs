@@ -2,6 +2,7 @@
 
 pub mod alert;
 pub mod approval;
+pub mod attempt_limit;
 pub mod audit_chain;
 pub mod audit_record;
 pub mod backoff;

@@ -67,6 +67,9 @@ const NAMES: [(&str, StatusFilter); 20] = [
 ];
 
 impl StatusFilter {
+    /// Together, these select the dead letters that aren't closed.
+    pub const OPEN: [Self; 3] = [Self::NeedsDecision, Self::WillBeRetried, Self::OnHold];
+
     pub fn names() -> impl Iterator<Item = &'static str> {
         NAMES.iter().map(|(name, _)| *name)
     }

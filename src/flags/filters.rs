@@ -497,6 +497,7 @@ impl WorkFilterArgs {
 
         let admits_zero = messages.attempts.min.unwrap_or(0) <= 0;
         Ok(WorkFilter {
+            poison_threshold: None,
             asks_for_unattempted: has_where || messages.has_attempt_conditions() && admits_zero,
             messages,
             tables: self.tables,

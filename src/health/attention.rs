@@ -13,6 +13,7 @@ use crate::error::ExitStatus;
 use crate::health::CheckResult;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{Column, Field, NestedRows};
+use crate::store::service::dead_letters::totals::DeadLetterVitals;
 use crate::store::service::partial_reads::TablePart;
 
 /// A problem that needs an operator, with the command to start with.
@@ -224,7 +225,7 @@ pub enum CalmVerdict {
 
 impl CalmVerdict {
     pub fn of(vitals: &ServiceVitals) -> Self {
-        let (gaps, _never_checked) = find_invariant_gaps(vitals).split_off_never_checked();
+        let gaps = find_invariant_gaps(vitals);
         let is_all_known = unexplained_results(vitals).is_empty() && gaps.describe().is_empty();
         if find_critical(vitals).is_some() {
             Self::StillCritical
@@ -273,7 +274,8 @@ pub fn describe_automatic_retries(vitals: &ServiceVitals) -> Option<String> {
     let dead_letter_count = vitals
         .dead_letters
         .as_ref()
-        .map_or(0, |totals| totals.retried_automatically());
+        .filter(|totals| totals.overdue_count() == 0)
+        .map_or(0, DeadLetterVitals::retried_automatically);
 
     let mut parts = Vec::new();
     if stream_count > 0 {

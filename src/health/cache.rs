@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::checks::InvariantGaps;
 use super::saga_counts::SagaCounts;
+use crate::domain::attempt_limit::{AttemptLimits, PoisonThreshold};
 use crate::domain::claim_window::BusyCause;
 use crate::domain::diagnosis::HealthTopic;
 use crate::domain::diagnosis::{BrokerOutage, ServiceCircumstances};
@@ -25,8 +26,9 @@ use crate::store::service::work_rows::overview::{self, WorkCountsByTable};
 
 #[derive(Clone, Debug)]
 pub struct CheckOptions {
-    /// The number of attempts at which a message becomes a poison candidate.
-    pub min_attempts: i32,
+    /// The limits that the profile states.
+    pub attempt_limits: AttemptLimits,
+    pub poison_threshold: PoisonThreshold,
     /// Counts only dead letters that are at most this old.
     pub new_within: Option<Duration>,
     /// Whether the checks were requested by name.
@@ -65,7 +67,8 @@ pub struct CheckOptions {
 
 impl CheckOptions {
     /// Creates the default options, with sagas and invariants from the settings.
-    pub fn new(context: &Context<'_>, min_attempts: i32) -> Self {
+    pub fn new(context: &Context<'_>, min_attempts: Option<i32>) -> Self {
+        let attempt_limits = context.settings.max_attempts.value;
         let sagas = context
             .settings
             .sagas
@@ -73,7 +76,8 @@ impl CheckOptions {
             .map(|sagas| sagas.value.clone());
 
         Self {
-            min_attempts,
+            attempt_limits,
+            poison_threshold: attempt_limits.poison_threshold(min_attempts),
             new_within: None,
             requested_by_name: false,
             is_human_readable: false,
@@ -160,7 +164,7 @@ impl ServiceCache {
     pub async fn states(&mut self, tx: &mut ReadTx<'_>) -> Result<&WorkCountsByTable> {
         if let CacheEntry::Empty = self.states {
             self.states =
-                CacheEntry::from(overview::count_by_state(tx, self.options.min_attempts).await);
+                CacheEntry::from(overview::count_by_state(tx, self.options.poison_threshold).await);
         }
         self.states.get()
     }

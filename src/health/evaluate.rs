@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::cache::CheckOptions;
+use super::checks::paused_types::{PAUSED_ATTEMPTS, max_harmless_attempts};
 use super::checks::{CHECKS, CheckAdvice, CheckName, CheckReading, HealthCheck, MeasureDefinition};
+use crate::domain::attempt_limit::AttemptLimits;
 use crate::domain::cause::FailedMessages;
 use crate::domain::check::{
     AcknowledgedCheck, CheckState, MeasuredValue, Measurement, ThresholdRange, Thresholds,
@@ -49,15 +51,21 @@ impl ThresholdOverrides {
     }
 
     /// The thresholds for a measure, falling back to its defaults.
-    fn for_measure(&self, measure: &MeasureDefinition) -> Thresholds {
+    fn for_measure(&self, measure: &MeasureDefinition, limits: AttemptLimits) -> Thresholds {
         let given = |label| self.0.get(label).cloned().unwrap_or_default();
         let own = given(measure.label);
         let inherited = measure.inherits_from.map(given).unwrap_or_default();
         let warning = own.warning.or(inherited.warning);
         let critical = own.critical.or(inherited.critical);
+        let default_critical = match measure.label {
+            PAUSED_ATTEMPTS => limits
+                .lowest()
+                .map_or_else(String::new, |max| max_harmless_attempts(max).to_string()),
+            _ => measure.critical.to_owned(),
+        };
         Thresholds {
             warning: warning.or_else(|| measure.warning.parse().ok()),
-            critical: critical.or_else(|| measure.critical.parse().ok()),
+            critical: critical.or_else(|| default_critical.parse().ok()),
         }
     }
 }
@@ -143,7 +151,7 @@ impl CheckResult {
                 label: measure.label.to_owned(),
                 unit: measure.unit,
                 value,
-                thresholds: overrides.for_measure(measure),
+                thresholds: overrides.for_measure(measure, options.attempt_limits),
             })
             .collect();
         let state = match failed {
@@ -351,7 +359,7 @@ mod tests {
         let poison = checks_named(&["poison"]);
         let thresholds = parse_warning(&poison, "5")
             .unwrap()
-            .for_measure(&poison[0].measures[0]);
+            .for_measure(&poison[0].measures[0], AttemptLimits::default());
         assert_eq!(thresholds.warning.unwrap().to_string(), "5");
         assert_eq!(
             thresholds.critical.unwrap().to_string(),

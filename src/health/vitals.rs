@@ -81,7 +81,7 @@ const MAX_FETCHED_STREAMS: i64 = 25;
 
 impl ServiceVitals {
     /// Returns the options that all human-readable reports share, so that they agree.
-    pub fn check_options(context: &Context<'_>, min_attempts: i32) -> CheckOptions {
+    pub fn check_options(context: &Context<'_>, min_attempts: Option<i32>) -> CheckOptions {
         CheckOptions {
             max_streams: MAX_FETCHED_STREAMS,
             count_followers: true,

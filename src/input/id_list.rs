@@ -7,7 +7,7 @@ use uuid::Uuid;
 use super::body_digest::BodyDigest;
 use super::comments::{block_comment_error, find_block_opener, split_comment};
 use super::ids::{IdEntry, REPORT_ID_FIELDS, for_each_entry};
-use super::limits::MAX_MALFORMED_IDS;
+use super::limits::{MAX_LISTED_IDS, MAX_MALFORMED_IDS};
 use super::records::error_at;
 use super::report_rows::{IdColumn, ReportLine, has_word, mentions_id, needs_heading};
 use crate::base::ids::parse_uuid;
@@ -122,6 +122,9 @@ impl IdList {
         let earlier_count = self.ids.len();
         self.layout = ListLayout::default();
         for_each_entry(name, source, REPORT_ID_FIELDS, |line, entry| {
+            if self.ids.len() > MAX_LISTED_IDS {
+                return;
+            }
             if let IdEntry::Text(text) = entry {
                 if let Some(opener) = find_block_opener(text) {
                     block_comment.get_or_insert((line, opener));
@@ -138,6 +141,10 @@ impl IdList {
             }
         })?;
 
+        if self.ids.len() > MAX_LISTED_IDS {
+            let message = format!("{name} has more than {MAX_LISTED_IDS} ids");
+            return Err(Error::usage(message).hint("split the list, or select by a filter"));
+        }
         if let Some((line, opener)) = block_comment {
             return Err(block_comment_error(name, line, opener));
         }

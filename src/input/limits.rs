@@ -21,6 +21,8 @@ pub const MAX_LEDGER_ROW_BYTES: usize = MIB;
 pub const MAX_HEADER_BYTES: usize = 64 * 1024;
 /// The maximum number of columns in a table, which is also the maximum in a spreadsheet.
 pub const MAX_COLUMNS: usize = 16_384;
+/// The maximum number of ids in a list.
+pub const MAX_LISTED_IDS: usize = 10_000_000;
 /// The maximum number of entries in an id list that are not ids.
 pub const MAX_MALFORMED_IDS: usize = 100_000;
 /// The limit for the configuration, a runbook, a password file or a connection service file.
@@ -32,12 +34,15 @@ pub const MAX_REPORTED_ERRORS: usize = 100;
 
 /// Formats the message that `subject` exceeds `limit` bytes.
 pub fn describe_exceeded_limit(subject: &str, limit: usize) -> String {
-    let size = if limit >= MIB {
-        format!("{} MiB", limit / MIB)
+    format!("{subject} exceeds the limit of {}", format_size(limit))
+}
+
+fn format_size(bytes: usize) -> String {
+    if bytes >= MIB {
+        format!("{} MiB", bytes / MIB)
     } else {
-        format!("{} KiB", limit / 1024)
-    };
-    format!("{subject} exceeds the limit of {size}")
+        format!("{} KiB", bytes / 1024)
+    }
 }
 
 /// Reads all of `source`, or fails as soon as it exceeds `limit` bytes.
@@ -77,6 +82,25 @@ pub fn read_file(path: impl AsRef<Path>, limit: usize) -> io::Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_reference_states_each_limit() {
+        let page = include_str!("../../docs/reference/limits.md").replace(',', "");
+        let sizes = [
+            MAX_MESSAGE_BYTES,
+            MAX_SHARED_INPUT_BYTES,
+            MAX_LEDGER_ROW_BYTES,
+            MAX_HEADER_BYTES,
+            MAX_SETTINGS_BYTES,
+            MAX_CERTIFICATE_BYTES,
+        ];
+        let counts = [MAX_COLUMNS, MAX_LISTED_IDS, MAX_MALFORMED_IDS];
+
+        let limits = sizes.map(format_size).into_iter();
+        for limit in limits.chain(counts.map(|count| count.to_string())) {
+            assert!(page.contains(&format!("| {limit} |")), "{limit}");
+        }
+    }
 
     #[test]
     fn text_may_be_saved_as_on_windows() {

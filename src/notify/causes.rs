@@ -126,7 +126,7 @@ impl CauseDescriber<'_> {
             FailedMessages::DeadLetters { .. } => "dlq groups",
             FailedMessages::PoisonCandidates { .. } => "poison list",
         };
-        let flags = self.search.messages.filter_flags();
+        let list = format!("{screen} {}", self.search.messages.filter_flags());
         let example = cause.example.as_deref().unwrap_or_default();
         AlertCause {
             key: cause.key,
@@ -138,7 +138,7 @@ impl CauseDescriber<'_> {
             message_types: message_types.most_frequent_first(),
             tenants: cause.tenants.most_frequent_first(),
             advice: self.advise(cause),
-            command: SuggestedCommand::new(format!("{screen} {flags} --group {}", cause.key))
+            command: SuggestedCommand::new(format!("{} --group {}", list.trim_end(), cause.key))
                 .for_service(self.search.service.as_str())
                 .in_profile(self.search.profile.as_deref())
                 .line(),

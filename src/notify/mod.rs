@@ -1,7 +1,7 @@
 //! Posts a command's result to a webhook, for `--notify`.
 //!
 //! This runs after the command has printed its result and disconnected. Whatever goes wrong here is
-//! only a warning, so it never changes that result.
+//! a warning, and changes only an exit code of 0.
 
 mod causes;
 mod details;

@@ -48,6 +48,11 @@ impl PageArgs {
         self.limit.unwrap_or(DEFAULT_LIMIT)
     }
 
+    /// Acts as if `--limit` had been given.
+    pub fn request_first_page(&mut self) {
+        self.limit = Some(self.limit());
+    }
+
     pub fn is_requested(&self) -> bool {
         self.limit.is_some() || self.after.is_some()
     }

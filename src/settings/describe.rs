@@ -61,6 +61,7 @@ impl Settings {
             row_with("schema", Some(&self.schemas), format_scope),
             row("trace_url", self.trace_url.as_ref()),
             row("partial_view", Some(&self.partial_view)),
+            row("max_attempts", Some(&self.max_attempts)),
             row("library_sagas", Some(&self.library_sagas)),
             duration_row("statement_timeout", Some(&self.statement_timeout)),
             duration_row("lock_timeout", Some(&self.lock_timeout)),

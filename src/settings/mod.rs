@@ -5,6 +5,7 @@
 //! This module reads files and the injected [`Env`] to decide what to connect to, strictly by
 //! libpq's rules. The store does the connecting.
 
+mod attempt_limits;
 mod channel_binding;
 mod check;
 mod classify;

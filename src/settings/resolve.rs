@@ -19,6 +19,7 @@ use super::saga::SagaFile;
 use super::target::{self, ConnectTarget};
 use super::variables::VARIABLES;
 use super::{demo, input};
+use crate::domain::attempt_limit::AttemptLimits;
 use crate::domain::invariant::Invariant;
 use crate::domain::judgement::Judge;
 use crate::domain::redact::Redactor;
@@ -49,6 +50,8 @@ pub struct Settings {
     pub trace_url: Option<Sourced<String>>,
     /// Whether row-level security is meant to hide rows from this role.
     pub partial_view: Sourced<bool>,
+    /// The service's limits of attempts.
+    pub max_attempts: Sourced<AttemptLimits>,
     /// Whether to look for the library's own sagas.
     pub library_sagas: Sourced<bool>,
     /// Whether everything that is printed is redacted.
@@ -355,6 +358,9 @@ impl SettingSources<'_> {
             schemas: schemas?,
             trace_url: self.profile_value(|file| file.trace_url.clone()),
             partial_view: partial_view?,
+            max_attempts: self
+                .profile_value(|file| file.max_attempts)
+                .unwrap_or(Sourced::default(AttemptLimits::default())),
             library_sagas: library_sagas?,
             redacts_output: self
                 .profile_value(|file| file.redact)

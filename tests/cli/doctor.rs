@@ -516,3 +516,34 @@ async fn an_operator_who_owns_the_audit_log_is_reported(db: TestDatabase) {
     .await;
     assert!(is_reported(), "the table's owner can delete the rules");
 }
+
+#[suite::test(era(S))]
+async fn a_publication_that_stops_updates_is_named(db: TestDatabase) {
+    let is_reported = || {
+        let findings = fetch_findings(&db, &db.operator_url());
+        findings.iter().any(|it| it["check"] == "publications")
+    };
+    let message = db.insert(Row::outbox()).await.to_string();
+    db.execute("CREATE PUBLICATION capture FOR TABLE wh_outbox")
+        .await;
+    assert!(!is_reported());
+
+    db.execute("ALTER TABLE wh_outbox REPLICA IDENTITY NOTHING")
+        .await;
+    assert!(is_reported());
+
+    // PostgreSQL 14 has no row filters.
+    let version: i32 = db
+        .scalar("SELECT current_setting('server_version_num')::int")
+        .await;
+    if version >= 150_000 {
+        db.execute(
+            "ALTER TABLE wh_outbox REPLICA IDENTITY DEFAULT;
+             ALTER PUBLICATION capture SET TABLE wh_outbox WHERE (destination = 'orders')",
+        )
+        .await;
+        assert!(is_reported());
+        let park = Whizbang::new(&db).args(["park", &message, "--yes", "--reason", "r"]);
+        park.run().assert_stdout_contains("replica identity");
+    }
+}

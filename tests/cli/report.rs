@@ -195,3 +195,47 @@ async fn a_saga_that_several_services_see_counts_once(db: TestDatabase) {
     assert_eq!(report["data"][1]["money"][0]["amount"], "7", "{report}");
     screens.add_field(&output, "/data/1/left_out");
 }
+
+#[suite::test(era(S))]
+async fn a_message_that_was_replaced_or_edited_counts_as_what_stands_for_it(db: TestDatabase) {
+    let [message, copy, sent_copy] = [(); 3].map(|()| Uuid::now_v7());
+    let letter = || order_dead_letter("acme", "40", "EUR");
+    let with_note = |row: Row, note: String| row.column("operator_notes", note);
+    let edited = |copy| {
+        let note = format!("2027-01-05T08:00:00Z maria: edit: superseded by message {copy}");
+        with_note(letter().given_up_by_operator(), note)
+    };
+
+    let newer = letter().at("-1h").source(message).needs_decision();
+    let note = format!("dead-lettered again as {}", db.insert(newer).await);
+    db.insert(with_note(letter().source(message).on_hold(), note))
+        .await;
+    db.insert(edited(copy)).await;
+    db.insert(letter().at("-1h").source(copy).needs_decision())
+        .await;
+    db.insert(edited(sent_copy)).await;
+    db.insert(letter().given_up_by_operator()).await;
+
+    let report = report_data(&db, &["--amount", "payload.total"]);
+    assert_eq!(report["dead_letters"], 6, "{report}");
+    assert_eq!(report["not_recovered"], 3);
+    assert_eq!(report["tenants"][0]["not_recovered"], 3);
+    let sums = report["money"].as_array().unwrap().iter();
+    let amounts = Vec::from_iter(sums.map(|sum| sum["amount"].as_str().unwrap()));
+    assert_eq!(amounts, ["160", "120"]);
+
+    // The newer dead letters are outside this period, so the earlier ones stand for the messages.
+    let earlier = report_data(&db, &["--until", "90m"]);
+    assert_eq!(earlier["not_recovered"], 3);
+
+    let metrics = Whizbang::new(&db).args(["metrics"]).run();
+    let gauges = metrics
+        .stdout
+        .lines()
+        .filter(|line| line.starts_with("whizbang_unrecovered") && !line.contains("\"other\""));
+    let values = Vec::from_iter(gauges.filter_map(|line| line.rsplit(' ').next()));
+    assert!(
+        !values.is_empty() && values.iter().all(|it| *it == "2"),
+        "{values:?}"
+    );
+}

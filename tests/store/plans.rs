@@ -253,7 +253,12 @@ async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
     )
     .await;
 
-    let plan = explain_query(&db, find_query("BLOCKED_OUTBOX"), values!["limit" => 51]).await;
+    let plan = explain_query(
+        &db,
+        find_query("BLOCKED_OUTBOX"),
+        values!["limit" => 51, "last_try" => 10],
+    )
+    .await;
     assert!(!plan.contains("Seq Scan on wh_outbox"), "{plan}");
 
     // The rows are read once, however many results derive from them.

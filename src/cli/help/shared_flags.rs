@@ -59,7 +59,7 @@ pub(super) fn render_filters(program: &Command) -> String {
     let only_of_queues = Vec::from_iter(of_queues.iter().copied().filter(|it| !has(&shared, it)));
 
     "Lists and changes take the same filters. A message must pass all that you give.\n\
-     By default, `poison list` shows only messages with 10 or more attempts.\n\
+     By default, `poison list` shows only messages that have reached the limit of attempts.\n\
      A change has no such minimum.\n"
         .to_owned()
         + &render_section("All messages", &shared)

@@ -10,7 +10,7 @@ use clap::Args;
 
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
-use crate::domain::backoff::{ATTEMPTS_AT_MAX_DELAY, DEFAULT_MAX_ATTEMPTS, delay};
+use crate::domain::backoff::{ATTEMPTS_AT_MAX_DELAY, delay};
 use crate::domain::histogram::future_bucket_name;
 use crate::domain::row_wait::is_late;
 use crate::domain::tables::WorkTable;
@@ -39,7 +39,8 @@ impl BacklogArgs {
             let schedule = BacklogSchedule(backlog::count_scheduled(tx).await?);
             let counts = if counts_ready {
                 partial_reads::narrow(tx, TablePart::Outbox).await;
-                overview::count_by_state(tx, DEFAULT_MAX_ATTEMPTS).await?
+                let threshold = tx.capabilities().attempt_limits().poison_threshold(None);
+                overview::count_by_state(tx, threshold).await?
             } else {
                 WorkCountsByTable::new()
             };

@@ -9,7 +9,6 @@ use clap::builder::PossibleValuesParser;
 use super::alert::{self, CheckedScope};
 use super::{acknowledge, report};
 use crate::base::time_input::parse_duration;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
@@ -38,14 +37,10 @@ pub struct CheckArgs {
     /// Count only messages that were dead-lettered within this period
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     new_within: Option<Duration>,
-    /// Number of attempts at which a message counts as repeatedly failing
-    #[arg(
-        long,
-        value_name = "N",
-        default_value_t = DEFAULT_MAX_ATTEMPTS,
-        value_parser = at_least(0_i32)
-    )]
-    min_attempts: i32,
+    /// Number of attempts at which a message counts as repeatedly failing [default: the
+    /// profile's `max_attempts`, or 10]
+    #[arg(long, value_name = "N", value_parser = at_least(0_i32))]
+    min_attempts: Option<i32>,
     /// Overall timeout in seconds, even if the server hangs
     #[arg(short = 't', value_name = "SECONDS", value_parser = at_least(1_u32))]
     seconds: Option<u32>,
@@ -97,8 +92,8 @@ impl CheckArgs {
         if let Some(within) = self.new_within {
             key += &format!(" within {}", within.as_secs());
         }
-        if self.min_attempts != DEFAULT_MAX_ATTEMPTS {
-            key += &format!(" attempts {}", self.min_attempts);
+        if let Some(attempts) = self.min_attempts {
+            key += &format!(" attempts {attempts}");
         }
         if self.unreachable() != CheckState::Unknown {
             key += &format!(" unreachable {}", self.unreachable);
@@ -179,7 +174,7 @@ impl CheckArgs {
 
         let mut results = Vec::new();
         let mut environments = BTreeMap::new();
-        for FleetAnswer { profile, value } in answers {
+        for FleetAnswer { profile, value, .. } in answers {
             let (member_results, environment) = value;
             if let Some(environment) = environment {
                 environments.insert(profile.clone(), environment.value);

@@ -4,7 +4,7 @@
 use super::finding::{DoctorFinding, DoctorStatus};
 use crate::error::Result;
 use crate::store::Store;
-use crate::store::operator::lock_holders::{LockHolder, LockWaiter};
+use crate::store::operator::lock_holders::{LockHolder, LockWaiter, STANDBY_HINT};
 use crate::store::service::health::table_locks::TableLock;
 
 pub(super) const CHECK: &str = "operator-locks";
@@ -53,7 +53,11 @@ fn holder_finding(holder: &LockHolder) -> DoctorFinding {
         (DoctorStatus::Warning, "can block changes")
     };
 
-    DoctorFinding::new(status, CHECK, format!("{holder}, which {effect}"))
+    let finding = DoctorFinding::new(status, CHECK, format!("{holder}, which {effect}"));
+    if holder.awaits_standby {
+        return finding.with_remedy(STANDBY_HINT);
+    }
+    finding
         .with_remedy(
             "ask its user to end the transaction, or end the session as that role or a member of \
              pg_signal_backend:",

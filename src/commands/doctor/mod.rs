@@ -1,10 +1,12 @@
 //! `whizbang doctor`: diagnoses problems with the server, the session and each service.
 
+mod attempts;
 mod bloat;
 mod finding;
 mod grants;
 mod health;
 mod locks;
+mod publications;
 mod recovery;
 mod roles;
 mod run;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::finding::{DoctorFinding, DoctorStatus, recover_from_error};
-use super::{bloat, grants, health, recovery, roles, visibility};
+use super::{attempts, bloat, grants, health, publications, recovery, roles, visibility};
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::domain::diagnosis::{InstanceFacts, ServiceCircumstances};
@@ -124,6 +124,7 @@ impl ServiceChecker<'_> {
             ))
         })
         .await?;
+        self.run(publications::CHECK, publications::check).await?;
         self.run("privileges", async |tx| grants::check(tx, configured).await)
             .await?;
         self.run("indexes", async |tx| {
@@ -180,6 +181,7 @@ impl ServiceChecker<'_> {
         .await?;
         self.run("purged-streams", check_purged_streams).await?;
         self.run(recovery::CHECK, recovery::check).await?;
+        self.run(attempts::CHECK, attempts::check).await?;
         self.run("outbox-position", async |tx| {
             let rows = doctor::find_unplaced_outbox_rows(tx).await?;
             Ok(rows.iter().map(missing_position_finding).collect())

@@ -71,8 +71,12 @@ pub(super) enum GroupKind {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum HitState {
     DeadLetter(DeadLetterState),
+    /// A dead letter whose retry has been due for more than a day.
+    Overdue,
     /// A dead letter that the service closed without running it.
     NeverRan,
+    /// A dead letter that was given up for an edited copy.
+    Edited,
     Queued(WorkState),
     /// A message that is due or running again after it failed.
     Failing,
@@ -145,6 +149,8 @@ async fn read_dead_letter_statuses(
         .collect();
     let never_ran = dead_letters::find_never_ran(tx, &letters).await?;
 
+    let edited = dead_letters::find_edited(tx, &letters).await?;
+
     let mut first_times = BTreeMap::new();
     for letter in &letters {
         let first = first_times
@@ -157,6 +163,10 @@ async fn read_dead_letter_statuses(
     for letter in &letters {
         let (name, state) = if never_ran.contains(&letter.dead_letter_id) {
             ("never ran", HitState::NeverRan)
+        } else if edited.contains(&letter.dead_letter_id) {
+            (letter.next_recovery.label(), HitState::Edited)
+        } else if letter.overdue_since.is_some() {
+            (letter.next_recovery.label(), HitState::Overdue)
         } else {
             let state = HitState::DeadLetter(letter.state);
             (letter.next_recovery.label(), state)

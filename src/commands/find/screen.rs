@@ -384,6 +384,8 @@ pub(super) fn name_state(state: HitState, count: usize) -> &'static str {
         HitState::DeadLetter(DeadLetterState::NeedsDecision) if count > 1 => "need a decision",
         HitState::DeadLetter(DeadLetterState::WillBeRetried(_)) => "will be retried",
         HitState::DeadLetter(state) => state.label(),
+        HitState::Overdue => "overdue for a retry",
+        HitState::Edited => "replaced by an edited copy",
         HitState::NeverRan => "closed without running",
         HitState::Queued(WorkState::Leased) => "claimed",
         HitState::Queued(WorkState::Coalescing) => "waiting",
@@ -398,6 +400,7 @@ fn urgency(states: &[HitState]) -> Option<Tone> {
         matches!(
             state,
             HitState::DeadLetter(DeadLetterState::NeedsDecision)
+                | HitState::Overdue
                 | HitState::Queued(WorkState::Parked)
                 | HitState::Failing
         )

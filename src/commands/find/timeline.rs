@@ -140,6 +140,8 @@ impl<'l> Timeline<'l> {
             saga.describe(subject, layout)
         } else if !search.is_complete {
             format!("The search is incomplete, so {subject} may or may not be stuck.")
+        } else if let Some(edited) = count(is_edited, "message that was", "messages that were") {
+            format!("{subject} has {edited} replaced by an edited copy.")
         } else if let Some(queued) = count(is_queued, "queued message", "queued messages") {
             format!("{subject} has {queued}, and none is failing.")
         } else {
@@ -200,7 +202,7 @@ impl<'l> Timeline<'l> {
 }
 
 pub(super) fn is_open_letter(state: HitState) -> bool {
-    matches!(state, HitState::DeadLetter(state) if !state.is_closed())
+    state == HitState::Overdue || matches!(state, HitState::DeadLetter(state) if !state.is_closed())
 }
 
 fn is_failing(state: HitState) -> bool {
@@ -225,6 +227,10 @@ pub(super) fn needs_attention(state: HitState) -> bool {
 
 fn is_queued(state: HitState) -> bool {
     matches!(state, HitState::Queued(state) if state != WorkState::Done)
+}
+
+fn is_edited(state: HitState) -> bool {
+    state == HitState::Edited
 }
 
 fn is_lost(state: HitState) -> bool {

@@ -175,6 +175,12 @@ fn dead_letter_place(
             PlaceUrgency::NeedsOperator,
             "It needs a decision.".to_owned(),
         ),
+        DeadLetterState::WillBeRetried(_) if letter.overdue_since.is_some() => (
+            PlaceUrgency::NeedsOperator,
+            letter
+                .describe_overdue_retry(layout.now)
+                .unwrap_or_default(),
+        ),
         DeadLetterState::WillBeRetried(at) => {
             let when = match at.filter(|at| *at > layout.now) {
                 Some(at) => layout.format_due(at),

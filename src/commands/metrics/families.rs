@@ -66,11 +66,11 @@ pub(super) static FAMILIES: &[MetricFamily] = &[
     MetricFamily::gauge("whizbang_dead_letters", "Dead letters by status."),
     MetricFamily::gauge(
         "whizbang_unrecovered_dead_letters_by_reason",
-        "Dead letters that are neither recovered nor given up, by failure reason.",
+        "Dead letters that are neither requeued nor given up, by failure reason.",
     ),
     MetricFamily::gauge(
         "whizbang_unrecovered_dead_letters_by_type",
-        "Dead letters that are neither recovered nor given up, by message type; less frequent \
+        "Dead letters that are neither requeued nor given up, by message type; less frequent \
          types are grouped as other.",
     ),
     MetricFamily::gauge(

@@ -3,7 +3,7 @@
 mod families;
 mod samples;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 
@@ -12,7 +12,6 @@ pub use self::families::names;
 use self::families::FAMILIES;
 use self::samples::OTHER_LABEL;
 use crate::base::message_type::MessageType;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::cause::CountsByValue;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::status_filter::StatusFilter;
@@ -20,6 +19,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::health::CheckOptions;
 use crate::health::vitals::ServiceVitals;
+use crate::input::limits::{MAX_MESSAGE_BYTES, read_file};
 use crate::output::format::{Exposition, Format};
 use crate::output::terminal::{AtomicFile, Console};
 use crate::platform::FileAccess;
@@ -29,7 +29,6 @@ use crate::session::fleet::{Fleet, FleetAnswer};
 use crate::store::operator::activity::{self, OperationCount};
 use crate::store::operator::findings::{self, LastCheck};
 use crate::store::service::dead_letters::counts::{self, DeadLetterCountBy};
-use crate::store::service::dead_letters::totals::unrecovered_statuses;
 use crate::store::{ReadTx, Store};
 
 #[derive(Args, Clone, Debug)]
@@ -40,14 +39,10 @@ pub struct MetricsArgs {
     /// Number of message types to report individually; the rest are grouped as "other"
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = at_least(0_i64))]
     types: i64,
-    /// Number of attempts at which a message counts as repeatedly failing
-    #[arg(
-        long,
-        value_name = "N",
-        default_value_t = DEFAULT_MAX_ATTEMPTS,
-        value_parser = at_least(0_i32)
-    )]
-    min_attempts: i32,
+    /// Number of attempts at which a message counts as repeatedly failing [default: the
+    /// profile's `max_attempts`, or 10]
+    #[arg(long, value_name = "N", value_parser = at_least(0_i32))]
+    min_attempts: Option<i32>,
 }
 
 struct ServiceMetrics {
@@ -71,8 +66,7 @@ struct TypeCounts {
 impl MetricsArgs {
     /// Prints or writes the metrics of each service in scope.
     ///
-    /// Unreadable parts are omitted with a warning and determine the exit code. Any failure leaves
-    /// the text file unchanged.
+    /// Unreadable parts are omitted with a warning and determine the exit code.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let file = self.open_textfile(context.console)?;
         let (mut exposition, status) = match self.collect(context).await {
@@ -85,13 +79,35 @@ impl MetricsArgs {
         liveness.add_count("whizbang_up", &database_labels(context), is_up.into());
         exposition.append(&liveness);
 
-        // On failure, keep the old file. Its age reveals the problem, whereas missing metrics would
-        // go unnoticed.
-        if file.is_none() || is_up {
-            write_exposition(context.console, file, &exposition)?;
-        }
-
+        write_exposition(context.console, file, &exposition)?;
         status
+    }
+
+    /// Leaves only `whizbang_up 0` in the text file, after a failure that may have kept the command
+    /// from writing it, such as a timeout or a broken configuration. The series keep their labels.
+    pub fn mark_down(&self) -> Result<()> {
+        let Some(path) = &self.textfile else {
+            return Ok(());
+        };
+        let mut file = create_textfile(path)?;
+        let old_text = read_file(path, MAX_MESSAGE_BYTES).unwrap_or_default();
+
+        let mut text = String::new();
+        for line in old_text.lines() {
+            if line.starts_with('#') && line.contains(" whizbang_up ") {
+                text += &format!("{line}\n");
+            } else if let Some((series, _)) = line.rsplit_once(' ')
+                && series.split('{').next() == Some("whizbang_up")
+            {
+                text += &format!("{series} 0\n");
+            }
+        }
+        file.write(if text.is_empty() {
+            "whizbang_up 0\n"
+        } else {
+            &text
+        })?;
+        file.finish()
     }
 
     /// Exports the metrics of a fleet. The file is written even if some databases fail, and
@@ -108,7 +124,7 @@ impl MetricsArgs {
 
         let mut combined = Exposition::new(FAMILIES);
         let mut status = ExitStatus::Ok;
-        for FleetAnswer { profile, value } in answers {
+        for FleetAnswer { profile, value, .. } in answers {
             let (exposition, profile_status) = value;
             let is_up = profile_status == ExitStatus::Ok;
             combined.append(&exposition);
@@ -137,9 +153,7 @@ impl MetricsArgs {
         let Some(path) = &self.textfile else {
             return Ok(None);
         };
-        let overwrite = true;
-        // The collector runs as another user.
-        let file = AtomicFile::create_with_access(path, overwrite, FileAccess::Public)?;
+        let file = create_textfile(path)?;
         if path.extension().is_none_or(|extension| extension != "prom") {
             console.warn("the textfile collector only reads files ending in .prom");
         }
@@ -212,9 +226,8 @@ impl MetricsArgs {
     }
 
     async fn count_types(&self, tx: &mut ReadTx<'_>) -> Result<TypeCounts> {
-        let statuses = unrecovered_statuses(tx.capabilities().recovery_rules());
         let filter = DeadLetterFilter {
-            statuses: statuses.into_iter().map(StatusFilter::Stored).collect(),
+            statuses: StatusFilter::OPEN.to_vec(),
             ..DeadLetterFilter::default()
         };
 
@@ -256,6 +269,12 @@ fn database_labels<'c>(context: &'c Context<'_>) -> Vec<(&'static str, &'c str)>
     let profile = context.profile_name().map(|name| ("profile", name));
     let database = ("database", context.settings.target.database.value.as_str());
     profile.into_iter().chain([database]).collect()
+}
+
+fn create_textfile(path: &Path) -> Result<AtomicFile> {
+    let overwrite = true;
+    // The collector runs as another user.
+    AtomicFile::create_with_access(path, overwrite, FileAccess::Public)
 }
 
 fn write_exposition(

@@ -11,7 +11,6 @@ pub use report::KIND;
 use clap::Args;
 
 use crate::base::sentences::as_sentence;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::check::CheckState;
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
@@ -23,24 +22,12 @@ use crate::invocation::suggest::command;
 use crate::output::format::Screen;
 use crate::session::context::Context;
 
-#[derive(Args, Clone, Copy, Debug)]
+#[derive(Args, Clone, Copy, Debug, Default)]
 pub struct OverviewArgs {
-    /// Number of attempts at which a message counts as repeatedly failing
-    #[arg(
-        long,
-        value_name = "N",
-        default_value_t = DEFAULT_MAX_ATTEMPTS,
-        value_parser = at_least(0_i32)
-    )]
-    min_attempts: i32,
-}
-
-impl Default for OverviewArgs {
-    fn default() -> Self {
-        Self {
-            min_attempts: DEFAULT_MAX_ATTEMPTS,
-        }
-    }
+    /// Number of attempts at which a message counts as repeatedly failing [default: the
+    /// profile's `max_attempts`, or 10]
+    #[arg(long, value_name = "N", value_parser = at_least(0_i32))]
+    min_attempts: Option<i32>,
 }
 
 impl OverviewArgs {

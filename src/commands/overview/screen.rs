@@ -32,7 +32,6 @@ pub(super) fn draw_full(service: &ServiceVitals, database: &str, layout: &Layout
     remarks.extend(attention::describe_automatic_retries(service).map(|text| as_sentence(&text)));
     remarks.extend(attention::describe_slow_retries(service));
     remarks.extend(describe_shared_table(service));
-    remarks.extend(describe_never_checked(service));
     remarks.extend(describe_inapplicable_checks(service));
     for name in service.partly_checked.iter().map(|topic| topic.name()) {
         remarks.push(format!(
@@ -217,17 +216,10 @@ fn unknown_entries(service: &ServiceVitals) -> Vec<Entry> {
     }
 
     let check = command!("invariant check").for_service(service.service.as_str());
-    for gap in &invariant_gaps.split_off_never_checked().0.describe() {
+    for gap in &invariant_gaps.describe() {
         entries.push(Entry::marked(Mark::Unknown, capitalize(gap)).command(&check));
     }
     entries
-}
-
-fn describe_never_checked(service: &ServiceVitals) -> Option<String> {
-    let (_, count) = attention::find_invariant_gaps(service).split_off_never_checked();
-    let check = command!("invariant check").for_service(service.service.as_str());
-    let invariants = counted(count, "invariant has", "invariants have");
-    (count > 0).then(|| format!("{invariants} never been checked. See {check}."))
 }
 
 fn describe_shared_table(service: &ServiceVitals) -> Option<String> {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::base::sentences::capitalize;
 use crate::base::text::counted;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::attempt_limit::PoisonThreshold;
 use crate::domain::filter::WorkFilter;
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
@@ -23,9 +23,16 @@ const MAX_COUNT: i64 = 1000;
 pub async fn describe_fewer_attempts(
     store: &mut Store,
     filter: &WorkFilter,
+    threshold: PoisonThreshold,
 ) -> Result<Option<String>> {
+    let Some(min_attempts) = threshold.as_flag() else {
+        return Ok(Some(format!(
+            "This list shows only the messages with {}. Add --min-attempts 0 to list all.",
+            threshold.describe()
+        )));
+    };
     let mut filter = filter.clone();
-    filter.messages.attempts.max = Some(DEFAULT_MAX_ATTEMPTS - 1);
+    filter.messages.attempts.max = Some(min_attempts - 1);
 
     let only_unmarked = false;
     let messages = match count(store, &filter, only_unmarked).await? {
@@ -34,16 +41,19 @@ pub async fn describe_fewer_attempts(
         None => "any messages".to_owned(),
     };
     Ok(Some(format!(
-        "This list hides {messages} with fewer than {DEFAULT_MAX_ATTEMPTS} attempts, which a \
+        "This list hides {messages} with fewer than {min_attempts} attempts, which a \
          change with this filter may include. Add --min-attempts 0 to list all."
     )))
 }
 
 /// Describes the poison candidates that pass `filter`, but whose failure no worker has reported.
-pub async fn describe_unmarked(store: &mut Store, filter: &WorkFilter) -> Result<Option<String>> {
+pub async fn describe_unmarked(
+    store: &mut Store,
+    filter: &WorkFilter,
+    threshold: PoisonThreshold,
+) -> Result<Option<String>> {
     let mut filter = filter.clone();
-    let attempts = &mut filter.messages.attempts;
-    attempts.min = attempts.min.max(Some(DEFAULT_MAX_ATTEMPTS));
+    filter.poison_threshold = Some(threshold);
 
     let only_unmarked = true;
     let subject = match count(store, &filter, only_unmarked).await? {

@@ -3,7 +3,7 @@
 use clap::{Args, ValueEnum};
 
 use super::hidden;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::attempt_limit::PoisonThreshold;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::histogram::{HistogramBuilder, HistogramGroup, HistogramOrder, age_bucket_name};
 use crate::domain::signature::SignatureCache;
@@ -163,11 +163,14 @@ impl PoisonHistogramArgs {
             &list_command,
         )?;
         if context.console.layout().shows_screen() && context.fleet_member().is_none() {
-            if let Some(note) = hidden::describe_unmarked(&mut context.store, &filter).await? {
+            let threshold = context.settings.max_attempts.value.poison_threshold(None);
+            if let Some(note) =
+                hidden::describe_unmarked(&mut context.store, &filter, threshold).await?
+            {
                 context.console.note(&note);
                 context.suggest(&command!("poison list{flags}"), "list all candidates");
             } else if has_groups && flags.is_empty() {
-                compare_with_list(context);
+                compare_with_list(context, threshold);
             }
         }
         Ok(status)
@@ -176,11 +179,11 @@ impl PoisonHistogramArgs {
 
 /// Says why `poison list` and the overview have another number. Stating that number would take a
 /// scan of the whole outbox.
-fn compare_with_list(context: &mut Context<'_>) {
+fn compare_with_list(context: &mut Context<'_>, threshold: PoisonThreshold) {
     let list = command!("poison list");
     context.console.note(&format!(
-        "These have failed at least once. {list} shows only the messages with \
-         {DEFAULT_MAX_ATTEMPTS} or more attempts."
+        "These have failed at least once. {list} shows only the messages with {}.",
+        threshold.describe()
     ));
 }
 

@@ -15,7 +15,7 @@ use crate::base::instant::Instant;
 use crate::base::time_bound::TimeBound;
 use crate::base::time_window::{PeriodCounts, TimeWindow};
 use crate::commands::operation::describe::terms;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::cause::FailedMessages;
 use crate::domain::change::ChangeAction;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::postponement::{Postponement, PostponementKind};
@@ -27,6 +27,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::time::parse_bound;
 use crate::health::attention::{self, CalmVerdict};
+use crate::health::checks::CheckName;
 use crate::health::vitals::ServiceVitals;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::session::context::Context;
@@ -84,7 +85,7 @@ impl ReportArgs {
                 .hint("`--since` must be in the past and before `--until`")
         })?;
 
-        let options = ServiceVitals::check_options(context, DEFAULT_MAX_ATTEMPTS);
+        let options = ServiceVitals::check_options(context, None);
         let vitals = ServiceVitals::fetch(&mut context.store, &options).await;
         let redactor = &context.settings.redactor();
         let mut summed = money::SummedSagas::new();
@@ -531,6 +532,13 @@ impl IncidentReader<'_> {
             .into_iter()
             .map(|need| ReportedProblem {
                 check: need.result.name,
+                failed_messages: match need.result.name {
+                    CheckName::DeadLetters => Some(FailedMessages::DeadLetters {
+                        status: StatusFilter::NeedsDecision,
+                        within: None,
+                    }),
+                    _ => need.result.failed_messages,
+                },
                 state: need.result.state.json_name(),
                 text: need.explanation(),
                 command: need.command.line(),

@@ -5,6 +5,7 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::base::time_window::{PeriodCounts, TimeWindow};
+use crate::domain::cause::FailedMessages;
 use crate::domain::change::ChangeAction;
 use crate::domain::dead_letter_state::DeadLetterTotals;
 use crate::domain::operation::OperationState;
@@ -132,6 +133,8 @@ impl ReportedChange {
 /// A problem that needs attention.
 pub struct ReportedProblem {
     pub check: CheckName,
+    /// The failed messages that the report counts, if the problem is about those.
+    pub failed_messages: Option<FailedMessages>,
     pub state: &'static str,
     pub text: String,
     /// The command line, with the flags of the connection that the problem was found on.
@@ -257,9 +260,9 @@ impl Incident {
     }
 
     pub fn dead_letter_count(&self) -> Option<i64> {
-        self.dead_letter_series
-            .as_ref()
-            .map(|deaths| deaths.recovered.total() + deaths.not_recovered.total())
+        self.dead_letter_series.as_ref().map(|deaths| {
+            deaths.recovered.total() + deaths.not_recovered.total() + deaths.superseded.total()
+        })
     }
 
     pub fn not_recovered_count(&self) -> Option<i64> {

@@ -112,8 +112,11 @@ const TIMELINE_COLUMNS: &[Field<TimelineRow>] = &[
          closed without running them",
     )
     .with_cell(|row| row.recovered.into()),
-    Column::new("not_recovered", "all other dead letters from this period")
-        .with_cell(|row| row.not_recovered.into()),
+    Column::new(
+        "not_recovered",
+        "the messages of the other dead letters, each counted once",
+    )
+    .with_cell(|row| row.not_recovered.into()),
     Column::new(
         "stuck_streams",
         "currently stuck streams whose head was stored in this period",

@@ -27,14 +27,10 @@ use clap::Args;
 
 use crate::base::time_input::parse_duration;
 use crate::domain::alert::{Alert, AlertProblem, CauseSearch};
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::cause::FailedMessages;
 use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::Redactor;
-use crate::domain::status_filter::StatusFilter;
 use crate::error::{ExitStatus, Result};
-use crate::health::checks::CheckName;
 use crate::output::format::{Format, Layout, RecordedReport, Screen, Summary};
 use crate::output::terminal::{AtomicFile, Console};
 use crate::session::context::Context;
@@ -230,7 +226,7 @@ fn add_to_alert(alert: &mut Alert, incident: &Incident, prefix: &str) {
             .clone()
             .in_profile(incident.profile.as_deref());
         alert.problems.push(AlertProblem {
-            cause_search: failed_messages(problem.check).map(|messages| CauseSearch {
+            cause_search: problem.failed_messages.map(|messages| CauseSearch {
                 profile: incident.profile.clone(),
                 service: incident.service.clone(),
                 messages,
@@ -260,20 +256,6 @@ fn add_to_alert(alert: &mut Alert, incident: &Incident, prefix: &str) {
             .iter()
             .filter_map(|row| Some((row.tenant.clone()?, row.not_recovered)));
         alert.tenants.extend(tenant_counts);
-    }
-}
-
-/// The failed messages that the report counts for a check, if it is about those.
-fn failed_messages(check: CheckName) -> Option<FailedMessages> {
-    match check {
-        CheckName::DeadLetters => Some(FailedMessages::DeadLetters {
-            status: StatusFilter::NeedsDecision,
-            within: None,
-        }),
-        CheckName::Poison => Some(FailedMessages::PoisonCandidates {
-            min_attempts: DEFAULT_MAX_ATTEMPTS,
-        }),
-        _ => None,
     }
 }
 

@@ -281,7 +281,7 @@ fn dead_letter_layers(incident: &Incident) -> Vec<ChartLayer<'_>> {
     let Some(dead_letters) = &incident.dead_letter_series else {
         return Vec::new();
     };
-    vec![
+    let mut layers = vec![
         ChartLayer {
             name: "not recovered",
             colour: "red",
@@ -292,7 +292,15 @@ fn dead_letter_layers(incident: &Incident) -> Vec<ChartLayer<'_>> {
             colour: "pale",
             series: &dead_letters.recovered,
         },
-    ]
+    ];
+    if dead_letters.superseded.total() > 0 {
+        layers.push(ChartLayer {
+            name: "failed again later",
+            colour: "amber",
+            series: &dead_letters.superseded,
+        });
+    }
+    layers
 }
 
 fn stuck_layers(incident: &Incident) -> Vec<ChartLayer<'_>> {

@@ -106,10 +106,14 @@ fn build_problem(
         };
     }
 
+    let news = output.map(|it| it.news.clone()).unwrap_or_default();
     let count = output.and_then(|output| output.row_count).unwrap_or(0);
     let found_matches = report.message.as_deref() == Some(FOUND_MESSAGE);
     let text = if found_matches {
-        let matches = counted(count, "match", "matches");
+        let matches = match news.count {
+            0 => counted(count, "match", "matches"),
+            new_count => counted(new_count, "new match", "new matches"),
+        };
         format!("Step `{name}` found {matches}.")
     } else {
         describe_failure(report)
@@ -121,7 +125,6 @@ fn build_problem(
 
     // New matches are reported only once, so their problem gets no key to track it by.
     let is_only_new = found_matches && repeatable.args != step.args;
-    let news = output.map(|it| it.news.clone()).unwrap_or_default();
     AlertProblem {
         cleared_as: news.headline.map(|_| format!("Step `{name}` failed")),
         details: news.unfinished,

@@ -252,7 +252,7 @@ pub(in crate::commands) fn entry_status(
                         WaitCause::NotBlocked => "claimable",
                         other => other.name(),
                     };
-                    let label = WaitLabel::new(facts, &cause, circumstances);
+                    let label = WaitLabel::new(facts, &cause);
                     (state, EntryProgress::Waiting(cause, label))
                 }
             };
@@ -486,6 +486,9 @@ impl listing::PagedList for StreamRows {
             Some(EntryProgress::DeadLetter(state)) => self.dead_letters.add(*state),
             Some(EntryProgress::Done | EntryProgress::Refused) => {}
             None => self.is_any_unknown = true,
+        }
+        if let Some(EntryContent::DeadLetter(letter)) = row.content() {
+            self.dead_letters.overdue += u64::from(letter.overdue_since.is_some());
         }
     }
 

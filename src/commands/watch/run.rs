@@ -9,7 +9,6 @@ use super::pace::SamplePace;
 use super::sample::{self, KIND, MAX_LISTED, Sample};
 use super::triage;
 use crate::base::time_input::parse_duration;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::health::CheckOptions;
@@ -32,14 +31,10 @@ pub struct WatchArgs {
     /// Exit after this many samples
     #[arg(long, value_name = "N", value_parser = at_least(1_u64))]
     samples: Option<u64>,
-    /// Number of attempts at which a message counts as repeatedly failing
-    #[arg(
-        long,
-        value_name = "N",
-        default_value_t = DEFAULT_MAX_ATTEMPTS,
-        value_parser = at_least(0_i32)
-    )]
-    min_attempts: i32,
+    /// Number of attempts at which a message counts as repeatedly failing [default: the
+    /// profile's `max_attempts`, or 10]
+    #[arg(long, value_name = "N", value_parser = at_least(0_i32))]
+    min_attempts: Option<i32>,
     /// Turn off all keys and commands that make changes
     #[arg(long)]
     read_only: bool,

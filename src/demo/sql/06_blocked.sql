@@ -4,7 +4,7 @@
 CREATE TEMP TABLE retrying ON COMMIT DROP AS
 SELECT e.n, e.event_id, e.stream_id, e.at, e.order_number, attempts, since, cause
 FROM events AS e JOIN (VALUES (77, 4, 9, interval '15 seconds', 'broker busy'), (12, 6, 6, interval '40 seconds', 'broker busy'),
-                              (58, 5, 11, interval '70 seconds', 'broker busy'), (93, 8, 4, interval '95 seconds', 'broker busy'),
+                              (58, 5, 10, interval '70 seconds', 'broker busy'), (93, 8, 4, interval '95 seconds', 'broker busy'),
                               (110, 3, 7, interval '120 seconds', 'broker busy'), (149, 9, 3, interval '10 seconds', 'slow publish'))
     AS r (n, v, attempts, since, cause) USING (n, v);
 DELETE FROM wh_outbox AS o USING retrying AS r WHERE o.stream_id = r.stream_id AND o.created_at < r.at;
@@ -43,9 +43,9 @@ FROM instance AS i
 WHERE w.event_id = (SELECT event_id FROM events WHERE n = 121 AND v >= 8 ORDER BY event_id LIMIT 1)
   AND w.perspective_name = 'OrderSummaryProjection' AND i.name = 'vanished';
 
--- Failing inbox rows, which block nothing. Most retry, six are at or past the cap, and three passed it without
+-- Failing inbox rows, which block nothing. Most retry, six are at the cap, and three passed it without
 -- reporting an error.
-UPDATE wh_inbox_state AS w SET attempts = CASE WHEN a.n % 28 = 5 THEN 10 + a.n % 5 ELSE 1 + a.n % 6 END
+UPDATE wh_inbox_state AS w SET attempts = CASE WHEN a.n % 28 = 5 THEN 10 ELSE 1 + a.n % 6 END
 FROM arrival AS a WHERE w.message_id = a.message_id AND a.j = 3 AND (a.n % 28 = 5 OR a.n % 3 = 0);
 SELECT process_inbox_failures(pg_temp.failure(message_id, cause, 'SO-2026-' || 104000 + n),
                               now() - interval '1 second' * pg_temp.pick('since' || n, 110))

@@ -23,7 +23,7 @@ use uuid::Uuid;
 
 use super::REPEATED_FAILURE;
 use crate::base::instant::Instant;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::attempt_limit::AttemptLimit;
 
 /// No person would move a schedule by a multiple of this.
 pub const STEP: Duration = Duration::from_micros(10_000_001);
@@ -61,12 +61,13 @@ pub struct PausedMessage {
 pub fn renew(
     mut messages: Vec<PausedMessage>,
     trial_at: Instant,
+    limit: AttemptLimit,
     now: Instant,
 ) -> Vec<(PausedMessage, Instant)> {
     let has_failed_again = |message: &PausedMessage| message.event == Some(ParkEvent::FailedAgain);
     let mut trial_id = None;
     if messages.iter().any(has_failed_again) {
-        trial_id = draw_trial(&messages, trial_at);
+        trial_id = draw_trial(&messages, trial_at, limit);
         if trial_id.is_none() {
             return Vec::new();
         }
@@ -90,22 +91,22 @@ pub fn renew(
         .collect()
 }
 
-fn draw_trial(messages: &[PausedMessage], trial_at: Instant) -> Option<Uuid> {
+fn draw_trial(messages: &[PausedMessage], trial_at: Instant, limit: AttemptLimit) -> Option<Uuid> {
     let hasher = BuildHasherDefault::<DefaultHasher>::default();
     let lot = |message: &PausedMessage| hasher.hash_one((message.id, trial_at.unix_micros()));
     messages
         .iter()
         .filter(|message| !message.is_blocked && message.until <= trial_at)
-        .min_by_key(|message| (rank_as_trial(message.attempts), lot(message)))
+        .min_by_key(|message| (rank_as_trial(message.attempts, limit), lot(message)))
         .map(|message| message.id)
 }
 
 /// The trial is drawn from the messages with the lowest rank. One that has failed repeatedly is
 /// known to be affected. The others take a turn once those have used half of their attempts.
-fn rank_as_trial(attempts: i32) -> i32 {
+fn rank_as_trial(attempts: i32, limit: AttemptLimit) -> i32 {
     if attempts < REPEATED_FAILURE {
         1
-    } else if attempts <= DEFAULT_MAX_ATTEMPTS / 2 {
+    } else if attempts <= limit.expected() / 2 {
         0
     } else {
         attempts
@@ -153,7 +154,7 @@ mod tests {
             ..paused(2, 2)
         };
         let messages = vec![paused(1, 6), blocked, paused(3, 3), paused(4, 1)];
-        let renewed = renew(messages, in_minutes(15), NOW);
+        let renewed = renew(messages, in_minutes(15), AttemptLimit::Assumed, NOW);
 
         let is_trial = renewed.iter().map(|(_, until)| *until <= in_minutes(15));
         assert_eq!(Vec::from_iter(is_trial), [false, false, true, false]);
@@ -168,7 +169,9 @@ mod tests {
     fn no_message_is_the_trial_for_its_age_or_its_few_attempts() {
         let messages =
             Vec::from_iter((0..20).map(|number| paused(number, 2 + i32::from(number > 0))));
-        let trials = (15..55).filter_map(|minutes| draw_trial(&messages, in_minutes(minutes)));
+        let trials = (15..55).filter_map(|minutes| {
+            draw_trial(&messages, in_minutes(minutes), AttemptLimit::Assumed)
+        });
 
         assert!(trials.filter(|id| id.as_u128() == 0).count() < 8);
     }
@@ -181,7 +184,8 @@ mod tests {
         };
         let messages = vec![with_event(1, None), with_event(2, Some(ParkEvent::Joined))];
 
-        let [(joined, until)] = renew(messages, in_minutes(15), NOW)[..] else {
+        let [(joined, until)] = renew(messages, in_minutes(15), AttemptLimit::Assumed, NOW)[..]
+        else {
             panic!("only the new message moves");
         };
         assert_eq!(joined.id.as_u128(), 2);
@@ -194,7 +198,12 @@ mod tests {
             first_pause_end: NOW.saturating_sub(MAX_RENEWAL_TIME),
             ..paused(1, 8)
         };
-        let renewed = renew(vec![old, paused(2, 1)], in_minutes(15), NOW);
+        let renewed = renew(
+            vec![old, paused(2, 1)],
+            in_minutes(15),
+            AttemptLimit::Assumed,
+            NOW,
+        );
 
         let ids = renewed.iter().map(|(message, _)| message.id.as_u128());
         assert_eq!(Vec::from_iter(ids), [2]);

@@ -21,6 +21,8 @@ const COLLECTIVE_PROJECTION: &str = "__collective__";
 pub enum WaitCause {
     /// The row waits for a back-off, or for a time that the application or an operator set.
     RetryScheduled(Instant),
+    /// The row waits for a back-off after more attempts than expected, so its retries may never end.
+    RetriedPastLimit(Instant),
     /// The row is scheduled for infinity.
     Parked,
     /// whizbang set the row aside until this time. That is a cause only if it outlasts the rows
@@ -154,6 +156,7 @@ impl WaitCause {
     pub fn name(&self) -> &'static str {
         match self {
             Self::RetryScheduled(_) => "retry-scheduled",
+            Self::RetriedPastLimit(_) => "retried-past-limit",
             Self::Parked => "parked",
             Self::SetAside(_) => "set-aside",
             Self::InWave(_) => "in-wave",
@@ -197,10 +200,14 @@ impl WaitCause {
         }
     }
 
-    /// Whether the row will never be processed without an operator's help.
+    /// Whether the row can't be expected to be processed without an operator's help.
     pub fn is_stalled(&self) -> bool {
         match self {
-            Self::Parked | Self::SetAside(_) | Self::AtMostOnce { .. } | Self::Unknown => true,
+            Self::Parked
+            | Self::SetAside(_)
+            | Self::AtMostOnce { .. }
+            | Self::RetriedPastLimit(_)
+            | Self::Unknown => true,
             Self::FinishedButScheduled(at) => *at == Instant::Infinity,
             Self::Obstructed(obstacle) => !matches!(
                 obstacle,
@@ -262,6 +269,7 @@ impl WaitCause {
     pub fn next_change_at(&self) -> Option<Instant> {
         match self {
             Self::RetryScheduled(at)
+            | Self::RetriedPastLimit(at)
             | Self::SetAside(at)
             | Self::InWave(at)
             | Self::FinishedButScheduled(at) => Some(*at),
@@ -404,6 +412,7 @@ fn diagnose_schedule(facts: &RowFacts, at: Instant) -> WaitCause {
             schedule: schedule.clone(),
         },
         (_, Instant::Infinity) => WaitCause::Parked,
+        _ if facts.is_retried_past_limit() => WaitCause::RetriedPastLimit(at),
         (_, at) => WaitCause::RetryScheduled(at),
     }
 }

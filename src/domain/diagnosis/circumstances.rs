@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use super::outage::{BrokerOutage, UnsentMessages};
 use crate::base::instant::Instant;
+use crate::domain::attempt_limit::RetryEnd;
 use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::postponement::Operator;
@@ -233,6 +234,7 @@ pub struct RowFacts {
     /// The row's schedule, if it is an at-most-once occurrence.
     pub occurrence: Option<ScheduleOccurrence>,
     pub wait: RowWait,
+    pub retry_end: RetryEnd,
     /// The operation that parked the row, if whizbang did.
     pub parked_by: Option<ParkedBy>,
     /// Other people's parks that still last, the longest first.
@@ -242,6 +244,16 @@ pub struct RowFacts {
 }
 
 impl RowFacts {
+    /// Whether the next instance that claims the message dead-letters it without running it.
+    pub fn has_no_attempts_left(&self) -> bool {
+        self.retry_end.limit.is_reached_by(&self.row) && !self.is_retried_past_limit()
+    }
+
+    /// Whether the service may never stop retrying it. The SQL macro of this name has the same rule.
+    pub(super) fn is_retried_past_limit(&self) -> bool {
+        self.wait.is_backing_off() && self.retry_end.limit.is_passed_by(&self.row)
+    }
+
     /// Notes whether only `operator` has parked the row, and so has nobody to ask before changing
     /// it. Otherwise the other person's park is the one to show.
     pub fn recognize_own_park(&mut self, operator: &Operator, session_role: &str) {

@@ -6,7 +6,7 @@ use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{ProjectionCursorState, RowFacts, ServiceCircumstances};
 use super::lane::is_blocking;
 use super::service::{LATE_GROUPING_ADVICE, is_overdue_for_grouping};
-use super::wording::{describe_expiry, has_no_attempts_left, is_untried};
+use super::wording::{describe_expiry, is_untried};
 use crate::base::duration::{format_coarse, format_exact};
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
@@ -22,7 +22,9 @@ pub(super) fn explain_cause(
 ) -> Vec<String> {
     let now = circumstances.now();
     let clauses = match cause {
-        WaitCause::RetryScheduled(at) => explain_schedule(facts, *at, now),
+        WaitCause::RetryScheduled(at) | WaitCause::RetriedPastLimit(at) => {
+            explain_schedule(facts, *at, now)
+        }
         WaitCause::Parked if circumstances.is_audit_log_hidden => {
             vec!["your role can't read the audit log, which says who parked it and why".to_owned()]
         }
@@ -90,7 +92,7 @@ pub(super) fn explain_cause(
              is finished"
                 .to_owned(),
         ],
-        WaitCause::NotBlocked if has_no_attempts_left(facts, circumstances) => vec![
+        WaitCause::NotBlocked if facts.has_no_attempts_left() => vec![
             "the service will dead-letter it without running it, unless it allows more attempts"
                 .to_owned(),
         ],

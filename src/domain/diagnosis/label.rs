@@ -1,9 +1,10 @@
 //! Says in a few words why a message waits, for tables and drawings of a queue.
 
 use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
-use super::circumstances::{RowFacts, ServiceCircumstances};
-use super::wording::{has_no_attempts_left, is_untried};
+use super::circumstances::RowFacts;
+use super::wording::is_untried;
 use crate::base::instant::Instant;
+use crate::domain::attempt_limit::AttemptLimit;
 use crate::domain::postponement::PostponementKind;
 
 /// The state of a message, such as `parked` or `retry` with the time of the next attempt.
@@ -15,13 +16,11 @@ pub struct WaitLabel {
 }
 
 impl WaitLabel {
-    pub fn new(facts: &RowFacts, cause: &WaitCause, circumstances: &ServiceCircumstances) -> Self {
+    pub fn new(facts: &RowFacts, cause: &WaitCause) -> Self {
         let is_claimed_next = cause.is_claimable() || matches!(cause, WaitCause::RetryScheduled(_));
 
         let (words, at) = match cause {
-            _ if is_claimed_next && has_no_attempts_left(facts, circumstances) => {
-                ("no attempts left", None)
-            }
+            _ if is_claimed_next && facts.has_no_attempts_left() => ("no attempts left", None),
             WaitCause::RetryScheduled(at) if facts.lost_park.is_some() => {
                 ("no longer parked, retry", Some(*at))
             }
@@ -36,6 +35,10 @@ impl WaitLabel {
             }
             WaitCause::RetryScheduled(at) if is_untried(facts) => ("scheduled to run", Some(*at)),
             WaitCause::RetryScheduled(at) => ("retry", Some(*at)),
+            WaitCause::RetriedPastLimit(at) if facts.retry_end.limit == AttemptLimit::Unlimited => {
+                ("no limit, retry", Some(*at))
+            }
+            WaitCause::RetriedPastLimit(at) => ("over the limit, retry", Some(*at)),
             cause => (label_cause(cause), None),
         };
         Self { words, at }
@@ -45,6 +48,7 @@ impl WaitLabel {
 fn label_cause(cause: &WaitCause) -> &'static str {
     match cause {
         WaitCause::RetryScheduled(_) => "scheduled",
+        WaitCause::RetriedPastLimit(_) => "over the limit",
         WaitCause::Parked => "parked",
         WaitCause::SetAside(_) => "set aside",
         WaitCause::InWave(_) => "in a later wave",

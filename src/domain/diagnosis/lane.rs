@@ -6,7 +6,7 @@ use super::cause::{WaitCause, diagnose_row};
 use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::condition::LaneCondition;
 use super::label::WaitLabel;
-use super::notes::{build_notes, describe_lost_parks};
+use super::notes::{build_notes, describe_lost_parks, describe_open_end};
 use super::outage::BROKER_IS_UNREACHABLE;
 use super::remedy::{LaneRemedy, sort_by_usefulness, suggest_remedies, suggest_unpark};
 use super::{explanation, wording};
@@ -96,7 +96,7 @@ pub struct LaneDiagnosis {
     pub is_blocked: bool,
     /// Whether later rows are in line behind the subject, or may be because they weren't counted.
     pub may_have_followers: bool,
-    /// Whether the subject's next claim dead-letters it, with the default limit of attempts.
+    /// Whether the subject's next claim dead-letters it.
     pub is_out_of_attempts: bool,
     /// Whether the broker rejects the subject, so that its next attempt could delete it as sent.
     pub is_losing_messages: bool,
@@ -308,9 +308,11 @@ fn explain_lane(
 ) {
     if let Some((facts, cause)) = &lane.subject {
         lane.is_losing_messages = facts.row.is_losing_messages(circumstances.now());
-        lane.is_out_of_attempts = wording::has_no_attempts_left(facts, circumstances);
-        lane.subject_label = Some(WaitLabel::new(facts, cause, circumstances));
+        lane.is_out_of_attempts = facts.has_no_attempts_left();
+        lane.subject_label = Some(WaitLabel::new(facts, cause));
         lane.reasons = explanation::explain_cause(facts, cause, circumstances);
+        lane.notes
+            .extend(describe_open_end(facts, cause, circumstances.now()));
     }
 
     lane.summary = wording::summarize_lane(lane, circumstances);
@@ -347,7 +349,7 @@ fn can_be_overtaken(
 ) -> bool {
     let stops_at_failure = circumstances.stops_stream_at_failure;
     counts.followers != Some(0)
-        && !wording::has_no_attempts_left(head, circumstances)
+        && !head.has_no_attempts_left()
         && overtaking::can_be_overtaken(&head.row, stops_at_failure, circumstances.now())
 }
 
@@ -376,7 +378,7 @@ fn list_followers(
         .filter(|(facts, _)| facts.row.processed_at.is_none() && waits_for(&facts.row, head))
         .map(|(facts, cause)| {
             let label = (cause.is_with_worker() || blocks_followers(facts, cause, circumstances))
-                .then(|| WaitLabel::new(facts, cause, circumstances));
+                .then(|| WaitLabel::new(facts, cause));
             (facts.row.clone(), label)
         })
         .collect()

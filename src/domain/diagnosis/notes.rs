@@ -3,10 +3,11 @@
 use super::cause::WaitCause;
 use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::lane::LaneCounts;
-use super::wording::{describe_message, has_no_attempts_left};
+use super::wording::describe_message;
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
+use crate::domain::attempt_limit::AttemptLimit;
 use crate::domain::claim_window::{MANY_WAITING_EVENTS, describe_narrowed_window};
 use crate::domain::tables::WorkTable;
 use crate::domain::{backoff, overtaking};
@@ -54,19 +55,12 @@ pub(super) fn build_notes(
         notes.push(describe_narrowed_window());
     }
 
-    let has_been_tried = head_facts.row.tries() > 0 || head_facts.row.status.is_failed();
-    if circumstances.has_dead_letters()
-        && needs_forecast
-        && has_been_tried
-        // Further pauses can keep its attempts from running out.
-        && !head_facts.wait.is_paused()
-        && matches!(head_cause, WaitCause::RetryScheduled(_))
-        && let Some(forecast) = forecast_dead_lettering(head_facts, circumstances)
-    {
-        notes.push(forecast);
-        if counts.followers != Some(0) {
-            notes.push("The messages behind it can then run without it.".to_owned());
-        }
+    if needs_forecast && matches!(head_cause, WaitCause::RetryScheduled(_)) {
+        notes.extend(forecast_dead_lettering(
+            head_facts,
+            counts,
+            circumstances.now(),
+        ));
     }
 
     notes
@@ -137,26 +131,59 @@ fn describe_rows_ahead(
 }
 
 /// Describes the earliest time at which the service will dead-letter a retrying row.
-fn forecast_dead_lettering(
-    facts: &RowFacts,
-    circumstances: &ServiceCircumstances,
-) -> Option<String> {
+fn forecast_dead_lettering(facts: &RowFacts, counts: &LaneCounts, now: Instant) -> Vec<String> {
     let row = &facts.row;
-    let cap = backoff::DEFAULT_MAX_ATTEMPTS;
-    let time_left = format_exact(backoff::time_until_dead_lettered(
+    let limit = facts.retry_end.limit;
+    let has_been_tried = row.tries() > 0 || row.status.is_failed();
+    // Further pauses can keep its attempts from running out.
+    let Some(max) = limit
+        .max()
+        .filter(|_| has_been_tried && !facts.wait.is_paused())
+    else {
+        return Vec::new();
+    };
+    let Some(time_left) = backoff::time_until_dead_lettered(
         row.retry_counter(),
         row.tries(),
-        cap,
+        max,
         row.scheduled_for,
-        circumstances.now(),
-    )?);
+        now,
+    ) else {
+        return Vec::new();
+    };
 
-    Some(if has_no_attempts_left(facts, circumstances) {
-        format!("The service will dead-letter it in {time_left} (default limit: {cap} attempts).")
+    let time_left = format_exact(time_left);
+    let basis = match limit {
+        AttemptLimit::Assumed => format!("default limit: {max} attempts"),
+        _ => format!("limit: {}", counted(max, "attempt", "attempts")),
+    };
+    let mut notes = vec![if facts.has_no_attempts_left() {
+        format!("The service will dead-letter it in {time_left} ({basis}).")
     } else {
         format!(
             "If it keeps failing, the service will dead-letter it in {time_left} at the earliest \
-             (default limit: {cap} attempts)."
+             ({basis})."
         )
-    })
+    }];
+    if counts.followers != Some(0) {
+        notes.push("The messages behind it can then run without it.".to_owned());
+    }
+    notes
+}
+
+/// Says that a failing row may be retried indefinitely, or until it is deleted.
+pub(super) fn describe_open_end(facts: &RowFacts, cause: &WaitCause, now: Instant) -> Vec<String> {
+    let limit = facts.retry_end.limit;
+    let limit = match cause {
+        WaitCause::RetriedPastLimit(_) => limit.passed(),
+        WaitCause::RetryScheduled(_) if facts.wait.is_backing_off() => limit,
+        cause if cause.is_claimable() && facts.row.status.is_failed() => limit,
+        _ => return Vec::new(),
+    };
+    let deletion = facts.retry_end.describe_deletion("it", now);
+    limit
+        .describe_open_end()
+        .into_iter()
+        .chain(deletion)
+        .collect()
 }

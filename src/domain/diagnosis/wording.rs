@@ -11,7 +11,6 @@ use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
 use crate::base::sentences::as_sentence;
-use crate::domain::backoff;
 use crate::domain::tables::WorkTable;
 
 /// Names a queue in a sentence: `the outbox`, `the inbox` or `projection OrderSummary`.
@@ -148,7 +147,7 @@ pub(super) fn describe_requested_row(
             | WaitCause::AwaitsStreamHead
             | WaitCause::SetAside(_)
             | WaitCause::InWave(_)
-    ) && !has_no_attempts_left(facts, circumstances);
+    ) && !facts.has_no_attempts_left();
 
     match blocker {
         Some(blocker) if only_waits_in_line => format!(
@@ -160,12 +159,6 @@ pub(super) fn describe_requested_row(
     }
 }
 
-/// Whether the next instance that claims the message dead-letters it without running it. A service
-/// without a dead-letter table keeps running it instead.
-pub(super) fn has_no_attempts_left(facts: &RowFacts, circumstances: &ServiceCircumstances) -> bool {
-    circumstances.has_dead_letters() && facts.row.is_at_cap(backoff::DEFAULT_MAX_ATTEMPTS)
-}
-
 /// Describes the message's state, as the rest of a sentence that begins with its id.
 fn describe_state(
     facts: &RowFacts,
@@ -173,7 +166,7 @@ fn describe_state(
     circumstances: &ServiceCircumstances,
 ) -> String {
     let now = circumstances.now();
-    let is_out_of_attempts = has_no_attempts_left(facts, circumstances);
+    let is_out_of_attempts = facts.has_no_attempts_left();
 
     match cause {
         cause if cause.is_claimable() && is_out_of_attempts => {
@@ -184,12 +177,10 @@ fn describe_state(
         WaitCause::RetryScheduled(at) if facts.wait.is_paused() => {
             format!("is paused until {}", at.time_of_day(now))
         }
-        WaitCause::RetryScheduled(at) if facts.row.is_untried_watchdog_tick() => {
-            format!(
-                "is a routine saga watchdog tick that runs {}",
-                at.relative_to(now)
-            )
-        }
+        WaitCause::RetryScheduled(at) if facts.row.is_untried_watchdog_tick() => format!(
+            "is a routine saga watchdog tick that runs {}",
+            at.relative_to(now)
+        ),
         WaitCause::RetryScheduled(at) if is_untried(facts) => {
             format!("is scheduled to run {}", at.relative_to(now))
         }
@@ -203,6 +194,11 @@ fn describe_state(
         WaitCause::RetryScheduled(at) => {
             format!("failed and will be retried {}", at.relative_to(now))
         }
+        WaitCause::RetriedPastLimit(at) => format!(
+            "has failed {} times and will be retried {}",
+            facts.row.tries(),
+            at.relative_to(now)
+        ),
         WaitCause::Parked if facts.row.table == WorkTable::Perspective => {
             "is parked and won't be retried automatically".to_owned()
         }
@@ -241,12 +237,10 @@ fn describe_state(
         WaitCause::FinishedButScheduled(at) if *at == Instant::Infinity => {
             "is finished but still queued, with scheduled_for set to infinity".to_owned()
         }
-        WaitCause::FinishedButScheduled(at) => {
-            format!(
-                "is finished but still queued, and is scheduled {}",
-                at.relative_to(now)
-            )
-        }
+        WaitCause::FinishedButScheduled(at) => format!(
+            "is finished but still queued, and is scheduled {}",
+            at.relative_to(now)
+        ),
         WaitCause::NotBlocked => "is next to run".to_owned(),
         WaitCause::Unknown => "is waiting for an unknown reason".to_owned(),
     }

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
+use super::attempt_limit::RetryEnds;
 use super::change::{ChangeAction, ItemResult};
 use super::incarnation::Incarnation;
 use super::row_wait::RowWait;
@@ -133,6 +134,7 @@ pub struct MessageTrace {
     pub work_rows: Vec<WorkRow>,
     /// The wait of each work row, by its table and id.
     pub waits: BTreeMap<(WorkTable, Uuid), RowWait>,
+    pub retry_ends: RetryEnds,
     /// The message's dead letters, newest first, including those of its projection items if it is
     /// an event.
     pub dead_letters: Vec<Incarnation>,

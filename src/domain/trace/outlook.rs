@@ -5,7 +5,7 @@ use uuid::Uuid;
 use super::MessageTrace;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
-use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, last_failure_at};
+use crate::domain::backoff::last_failure_at;
 use crate::domain::circuit_breaker::PAUSE_EXPLANATION;
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
@@ -140,7 +140,7 @@ impl MessageTrace {
     }
 
     fn is_out_of_attempts(&self, row: &WorkRow) -> bool {
-        self.keeps_dead_letters && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
+        self.retry_ends.of(row).limit.is_reached_by(row)
     }
 
     fn parked_outlook(&self, row: &WorkRow) -> QueueOutlook {
@@ -217,8 +217,8 @@ impl MessageTrace {
 
     fn unleased_outlook(&self, row: &WorkRow, wait: &RowWait, now: Instant) -> QueueOutlook {
         let is_out_of_attempts = self.is_out_of_attempts(row);
-        let last_claim = "The service will dead-letter it without running it, unless its limit \
-                          of attempts is above the default.";
+        let last_claim = "The service will dead-letter it without running it, unless it allows \
+                          more attempts.";
 
         if let Some(postponement) = &wait.postponement {
             let state = match postponement.kind {
@@ -243,6 +243,9 @@ impl MessageTrace {
             outlook
                 .forecast
                 .extend(is_out_of_attempts.then(|| last_claim.to_owned()));
+            if wait.is_backing_off() {
+                outlook = self.with_open_end(outlook, row, now);
+            }
             outlook
         } else if is_out_of_attempts {
             QueueOutlook::new("has no attempts left", last_claim).with_remedy(
@@ -250,11 +253,37 @@ impl MessageTrace {
                 "run it once more",
             )
         } else {
-            QueueOutlook::new(
-                "is waiting",
-                "An instance will run it, unless its stream is blocked.",
-            )
+            let forecast = "An instance will run it, unless its stream is blocked.";
+            let outlook = QueueOutlook::new("is waiting", forecast);
+            if row.status.is_failed() {
+                self.with_open_end(outlook, row, now)
+            } else {
+                outlook
+            }
         }
+    }
+
+    /// Adds what becomes of a failing row if no known limit ends its retries.
+    fn with_open_end(
+        &self,
+        mut outlook: QueueOutlook,
+        row: &WorkRow,
+        now: Instant,
+    ) -> QueueOutlook {
+        let end = self.retry_ends.of(row);
+        outlook.forecast.extend(end.limit.describe_open_end());
+
+        let Some(deletion) = end.describe_deletion("it", now) else {
+            return outlook;
+        };
+        outlook.forecast.push(deletion);
+        if !self.keeps_dead_letters {
+            return outlook;
+        }
+        outlook.with_remedy(
+            self.row_command("promote", row, ""),
+            "keep it as a dead letter",
+        )
     }
 
     /// Builds a command for a row, naming the table if the id is in two (facts §6.24).

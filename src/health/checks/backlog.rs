@@ -17,7 +17,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
         "Messages that are due, leased, or waiting for a retry or a scheduled time, apart from \
              parked ones and idle work that isn't late.",
     )],
-    prefetch: |tx, options| overview::count_queries(tx, options.min_attempts).into(),
+    prefetch: |tx, options| overview::count_queries(tx, options.poison_threshold).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 

@@ -22,7 +22,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
         MeasureDefinition::count("stalled-streams", "0", "10", "Streams that are stuck."),
     ],
     prefetch: |tx, options| {
-        let mut queries = Vec::from(overview::count_queries(tx, options.min_attempts));
+        let mut queries = Vec::from(overview::count_queries(tx, options.poison_threshold));
         queries.extend(streams::circumstances_queries(tx));
         queries.push(streams::large_tables_query());
         queries

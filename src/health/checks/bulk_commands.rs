@@ -41,18 +41,16 @@ const MAX_DESCRIBED_RUNS: usize = 5;
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let options = &cache.options;
-    let runs = if options.requested_by_name {
-        if !bulk_runs::are_supported(tx) {
-            Vec::new()
-        } else if bulk_runs::are_readable(tx) {
-            bulk_runs::list_troubled(tx).await?
-        } else {
-            return Ok(unknown(
-                "not checked, because the role lacks grants",
-                "doctor",
-            ));
-        }
-    } else if options.is_human_readable && bulk_runs::are_readable(tx) {
+    let runs = if !options.requested_by_name && !options.is_human_readable {
+        return Ok(CheckReading::omitted());
+    } else if !bulk_runs::are_supported(tx) {
+        Vec::new()
+    } else if !bulk_runs::are_readable(tx) {
+        let message = "not checked, because the role lacks grants";
+        return Ok(unknown(message, "doctor"));
+    } else if options.requested_by_name {
+        bulk_runs::list_troubled(tx).await?
+    } else {
         match bulk_runs::list_troubled_if_quick(tx).await? {
             Some(runs) => runs,
             None => {
@@ -62,8 +60,6 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
                 ));
             }
         }
-    } else {
-        return Ok(CheckReading::omitted());
     };
 
     let failed_count: i64 = runs.iter().map(|run| run.failed_count).sum();

@@ -44,7 +44,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     let open = counted(total, "open dead letter", "open dead letters");
     let share = match to_decide {
-        0 if total == 0 || totals.detached_count() > 0 => String::new(),
+        0 if total == 0 || totals.detached_count() + totals.overdue_count() > 0 => String::new(),
         0 => ", which will be retried".to_owned(),
         1 if total == 1 => ", which needs a decision".to_owned(),
         _ if to_decide == total => ", which all need a decision".to_owned(),

@@ -82,13 +82,17 @@ async fn run(
     };
 
     let Some(symptoms) = health::fetch_symptoms(tx, topic, extent, circumstances).await? else {
-        if !was_requested {
-            return Ok(CheckReading::omitted());
-        }
-        let message = "not checked, because the schema lacks this feature or the role lacks grants";
+        let reason = match health::find_unreadable_table(tx, topic) {
+            Some(table) => format!("this role can't read {table}"),
+            None if was_requested => {
+                "the schema lacks this feature or the role lacks grants".to_owned()
+            }
+            None => return Ok(CheckReading::omitted()),
+        };
+        let message = format!("not checked, because {reason}");
         return Ok(CheckReading::new(
             [MeasuredValue::Unknown],
-            message.to_owned(),
+            message,
             "doctor",
         ));
     };

@@ -33,6 +33,12 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
              sagas count only in `stuck-sagas`.",
         ),
         MeasureDefinition::count("invariants-critical", "", "0", "Open critical findings."),
+        MeasureDefinition::count(
+            "invariants-unchecked",
+            "0",
+            "",
+            "Configured invariants that have never been checked.",
+        ),
         MeasureDefinition::age(
             "invariants-checked",
             "90000",
@@ -62,18 +68,23 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let is_unused = last_checks
         .iter()
         .all(|check| check.open == 0 && is_checked_by_reconcile(check, configured));
-    if is_unused && !cache.options.requested_by_name {
-        // Someone who configured an invariant relies on it, so people are still told.
-        let is_configured =
-            |invariant: &Invariant| matches!(invariant.query, InvariantQuery::Configured(_));
-        if configured.iter().any(is_configured) {
-            cache.invariant_gaps =
-                InvariantCoverage::of(configured, &last_checks, tx.capabilities()).gaps;
-        }
-        return Ok(CheckReading::omitted());
+    let was_requested = cache.options.requested_by_name;
+    // Someone who has configured an invariant relies on it.
+    let unchecked_count = configured
+        .iter()
+        .filter(|invariant| matches!(invariant.query, InvariantQuery::Configured(_)))
+        .filter(|invariant| last_checks.iter().all(|it| it.invariant != invariant.name))
+        .count() as i64;
+    let unchecked = MeasuredValue::from_count(unchecked_count);
+    if is_unused && !was_requested {
+        cache.invariant_gaps.unchecked_configured_count = unchecked_count;
+        return Ok(describe_unused(unchecked_count));
     }
 
-    let coverage = InvariantCoverage::of(cache.invariants()?, &last_checks, tx.capabilities());
+    let mut coverage = InvariantCoverage::of(cache.invariants()?, &last_checks, tx.capabilities());
+    if !was_requested {
+        coverage.excuse_never_checked();
+    }
     let open_count: i64 = last_checks.iter().map(|check| check.open).sum();
     let critical_count: i64 = last_checks.iter().map(|check| check.critical).sum();
     let now = tx.now();
@@ -84,12 +95,17 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     } else {
         MeasuredValue::at_least(open_count)
     };
-    let critical_findings = if coverage.misses_critical {
+    let critical_findings = if coverage.has_unchecked_critical || coverage.has_unknown_critical {
         MeasuredValue::at_least(critical_count)
     } else {
         MeasuredValue::from_count(critical_count)
     };
-    let values = [open_findings, critical_findings, coverage.age(now)];
+    let values = [
+        open_findings,
+        critical_findings,
+        unchecked,
+        coverage.age(now),
+    ];
     let age = coverage
         .oldest_check_at
         .and_then(|oldest| now.since(oldest));
@@ -99,12 +115,16 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         counted(open_count, "open finding", "open findings")
     )];
     clauses.extend(coverage.gaps.describe());
+    let unchecked =
+        (unchecked_count > 0 && !was_requested).then(|| describe_unchecked(unchecked_count));
+    clauses.extend(unchecked.clone());
     clauses.extend(age.map(describe_age));
     let message = clauses.join(", ");
 
     // Without findings, the advice below is already about the age.
     let is_age_advised = open_count == 0 && coverage.is_complete();
     cache.invariant_gaps = InvariantGaps {
+        unchecked_configured_count: unchecked_count,
         stale_age: age.filter(|age| *age > MAX_AGE && !is_age_advised),
         ..coverage.gaps
     };
@@ -120,12 +140,33 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     }
 
     let reading = CheckReading::new(values, message, "invariant check");
-    if coverage.is_complete() {
+    if let Some(unchecked) = unchecked {
+        Ok(reading.with_advice(unchecked, None))
+    } else if coverage.is_complete() {
         let advice = age.map_or_else(|| "no invariant has been checked".to_owned(), describe_age);
         Ok(reading.with_advice(advice, None))
     } else {
         Ok(reading)
     }
+}
+
+/// The result for a service on which nobody runs `invariant check`. It has no time of a last check.
+fn describe_unused(unchecked_count: i64) -> CheckReading {
+    if unchecked_count == 0 {
+        return CheckReading::omitted();
+    }
+
+    let message = describe_unchecked(unchecked_count);
+    let values = [0, 0, unchecked_count].map(MeasuredValue::from_count);
+    CheckReading::new(values, message.clone(), "invariant check").with_advice(message, None)
+}
+
+fn describe_unchecked(count: i64) -> String {
+    counted(
+        count,
+        "configured invariant has never been checked",
+        "configured invariants have never been checked",
+    )
 }
 
 /// Whether `reconcile` records this check, so that it doesn't show that anyone runs the others.
@@ -276,6 +317,8 @@ fn describe_age(age: Duration) -> String {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct InvariantGaps {
     never_checked_count: usize,
+    /// These make the check itself fail, so [`describe`](Self::describe) leaves them out.
+    unchecked_configured_count: i64,
     /// The number of invariants whose last check had no result.
     unknown_count: usize,
     /// The age of the oldest check, if it is too old to prove anything.
@@ -285,16 +328,12 @@ pub struct InvariantGaps {
 impl InvariantGaps {
     /// The number of invariants that have no result at all.
     pub fn unchecked_count(self) -> usize {
-        self.never_checked_count + self.unknown_count
+        self.never_checked_count + self.unchecked_configured_count as usize + self.unknown_count
     }
 
-    /// The gaps other than the invariants that nobody has ever checked, and the number of those.
-    pub fn split_off_never_checked(self) -> (Self, usize) {
-        let others = Self {
-            never_checked_count: 0,
-            ..self
-        };
-        (others, self.never_checked_count)
+    pub fn describe_unchecked_configured(self) -> Option<String> {
+        let count = self.unchecked_configured_count;
+        (count > 0).then(|| describe_unchecked(count))
     }
 
     /// Describes each gap in a phrase. The status line has these too, so a monitor may match them.
@@ -320,8 +359,8 @@ impl InvariantGaps {
 #[derive(Default)]
 struct InvariantCoverage {
     gaps: InvariantGaps,
-    /// Whether a critical invariant is among those that were never checked or are unknown.
-    misses_critical: bool,
+    has_unchecked_critical: bool,
+    has_unknown_critical: bool,
     oldest_check_at: Option<Instant>,
 }
 
@@ -347,13 +386,13 @@ impl InvariantCoverage {
         let is_critical = invariant.severity == InvariantSeverity::Critical;
         let Some(check) = last_check else {
             self.gaps.never_checked_count += 1;
-            self.misses_critical |= is_critical;
+            self.has_unchecked_critical |= is_critical;
             return;
         };
 
         if check.verdict == InvariantVerdict::Unknown.name() {
             self.gaps.unknown_count += 1;
-            self.misses_critical |= is_critical;
+            self.has_unknown_critical |= is_critical;
         }
         if self
             .oldest_check_at
@@ -361,6 +400,12 @@ impl InvariantCoverage {
         {
             self.oldest_check_at = Some(check.checked_at);
         }
+    }
+
+    /// Nobody has asked for the built-in ones, and the configured ones have a measure of their own.
+    fn excuse_never_checked(&mut self) {
+        self.gaps.never_checked_count = 0;
+        self.has_unchecked_critical = false;
     }
 
     fn is_complete(&self) -> bool {

@@ -1,7 +1,4 @@
 //! Checks for stuck sagas among those that the library itself runs.
-//!
-//! `check` and `metrics` leave this out by default, because only the service's own code can clear
-//! an abandoned saga. An operator couldn't resolve the alert.
 
 use super::{
     CheckName, CheckOptions, CheckReading, HealthCheck, MeasureDefinition, SagaCounts, ServiceCache,
@@ -17,7 +14,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
         "library-sagas",
         "0",
         "100",
-        "The library's sagas that are stuck. It runs only if you name it.",
+        "The library's sagas that are stuck. `library_sagas = false` turns it off.",
     )],
     prefetch: |tx, options| {
         if is_enabled(options) {
@@ -30,9 +27,10 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 };
 
 const COMMAND: &str = "saga stuck --source library";
+const SWITCH: &str = "library_sagas = false";
 
 fn is_enabled(options: &CheckOptions) -> bool {
-    options.requested_by_name || (options.is_human_readable && options.include_library_sagas)
+    options.requested_by_name || options.include_library_sagas
 }
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
@@ -53,27 +51,24 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         .saga_definitions
         .get()
         .map_or(&[][..], Vec::as_slice);
-    let timeout = if options.requested_by_name {
-        None
-    } else {
-        Some(library::QUICK_TIMEOUT)
-    };
+    let timeout = options.is_human_readable.then_some(library::QUICK_TIMEOUT);
     let discovered = library::discover_definitions(tx, configured, timeout).await??;
-    if discovered.definitions.is_empty() && !options.requested_by_name {
+    let is_unused = discovered.definitions.is_empty() && discovered.unreadable.is_empty();
+    if is_unused && !options.requested_by_name {
         return Ok(CheckReading::omitted());
     }
 
     let finds_postponed = false;
     let sagas = SagaCounts::fetch(tx, &discovered.definitions, finds_postponed).await?;
-    let unreadable = match discovered.unreadable.first() {
-        Some(table) if options.requested_by_name => Some(format!("this role can't read {table}")),
-        _ => None,
-    };
+    let unreadable = discovered.unreadable.first().map(|table| {
+        format!("this role can't read {table}; grant that, or set {SWITCH} in the profile")
+    });
     let gap = sagas.read_errors.first().or(unreadable.as_ref());
     let is_complete = gap.is_none();
     let stuck = MeasuredValue::of_search(sagas.stuck_count, is_complete);
     let message = stuck.counted("library saga is stuck", "library sagas are stuck");
-    let reading = match gap {
+    let way_out = format!("only the service can clear them; {SWITCH} turns this check off");
+    let reading = match gap.or((sagas.stuck_count > 0).then_some(&way_out)) {
         Some(reason) => CheckReading::new([stuck], format!("{message} ({reason})"), COMMAND),
         None => CheckReading::new([stuck], message.clone(), COMMAND),
     };
@@ -85,8 +80,9 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let reading = reading
         .with_advice(message, None)
         .with_short_command("saga stuck");
-    if cache.options.requested_by_name {
-        return Ok(reading);
+    if !cache.options.is_human_readable {
+        let alert_text = reading.message.clone();
+        return Ok(reading.with_alert_text(alert_text));
     }
     let Ok(configured) = cache.sagas(tx).await else {
         return Ok(reading);

@@ -16,7 +16,7 @@ mod name;
 mod old_plans;
 mod oldest;
 mod parked_overdue;
-mod paused_types;
+pub(super) mod paused_types;
 mod pending_approvals;
 mod poison;
 mod recovery;
@@ -25,6 +25,7 @@ mod runner;
 pub(super) mod standby;
 mod stopped_queue;
 mod stuck_sagas;
+mod unattended;
 
 pub use invariants::InvariantGaps;
 pub use name::CheckName;
@@ -47,6 +48,8 @@ pub const CHECKS: &[HealthCheck] = &[
     recovery::RECEPTORS,
     recovery::REJECTED,
     rejected_publishes::UNRESOLVED,
+    unattended::OVERDUE,
+    unattended::GIVEN_UP,
     dead_letters::CHECK,
     recovery::AT_RISK,
     recovery::DAMAGED,

@@ -59,6 +59,10 @@ pub enum CheckName {
     Schedules,
     #[strum(message = "Dead letters")]
     DeadLetters,
+    #[strum(message = "Overdue retries")]
+    OverdueRetries,
+    #[strum(message = "Given up")]
+    GivenUpByService,
     #[strum(message = "Sent damaged")]
     DamagedDeliveries,
     #[strum(message = "Could run twice")]
@@ -125,6 +129,8 @@ impl CheckName {
     pub fn table_part(self) -> Option<TablePart> {
         match self {
             Self::DeadLetters
+            | Self::OverdueRetries
+            | Self::GivenUpByService
             | Self::LossyRecovery
             | Self::SkippedReceptors
             | Self::RejectedRetries
@@ -147,9 +153,7 @@ impl CheckName {
                 status: StatusFilter::Undecided,
                 within: options.new_within,
             }),
-            Self::Poison => Some(FailedMessages::PoisonCandidates {
-                min_attempts: options.min_attempts,
-            }),
+            Self::Poison => Some(FailedMessages::PoisonCandidates(options.poison_threshold)),
             _ => None,
         }
     }

@@ -26,7 +26,7 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: CheckName::Oldest,
     measures: &[DUE, FAILING],
     prefetch: |tx, options| {
-        let mut queries = Vec::from(overview::count_queries(tx, options.min_attempts));
+        let mut queries = Vec::from(overview::count_queries(tx, options.poison_threshold));
         queries.extend(delays::outage_queries(tx));
         queries
     },
@@ -58,10 +58,10 @@ const EXPLAIN_OLDEST: &str = "stream blocked --oldest";
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let now = tx.now();
-    let min_attempts = cache.options.min_attempts;
+    let threshold = cache.options.poison_threshold;
     let mut reading = read_longest_wait(tx, cache).await?;
     let states = cache.states(tx).await?;
-    let failing = failing_streams::find(tx, states, min_attempts).await?;
+    let failing = failing_streams::find(tx, states, threshold).await?;
     // Messages that were just unparked still have their old errors.
     let Some(failing) = failing.filter(|it| it.since.saturating_add(USUAL_WAIT) < now) else {
         reading.values.push(MeasuredValue::Known(0.0));

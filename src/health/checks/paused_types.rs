@@ -4,7 +4,6 @@ use super::{
     CheckAdvice, CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted,
 };
 use crate::base::sentences::{Sentences, list_in_prose};
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::check::MeasuredValue;
 use crate::domain::circuit_breaker::PausedType;
 use crate::error::Result;
@@ -21,13 +20,12 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
             "",
             "Types that a circuit breaker has paused.",
         ),
-        // This leaves two trials in which to act.
         MeasureDefinition::count(
-            "paused-attempts",
+            PAUSED_ATTEMPTS,
             "",
             "7",
-            "The most attempts that a paused message has used. The default suits a service that \
-             allows 10.",
+            "The most attempts that a paused message has used. The default is three below \
+             the profile's `max_attempts`.",
         ),
     ],
     prefetch: |tx, _| vec![pauses::any_pause_query(tx)],
@@ -35,8 +33,12 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 };
 
 const COMMAND: &str = "stream blocked";
-/// From how many attempts the advice mentions them.
-const MANY_ATTEMPTS: i32 = DEFAULT_MAX_ATTEMPTS - 2;
+pub(in crate::health) const PAUSED_ATTEMPTS: &str = "paused-attempts";
+
+/// The most attempts that aren't critical. One more leaves two trials in which to act.
+pub(in crate::health) fn max_harmless_attempts(limit: i32) -> i32 {
+    (limit - 3).max(0)
+}
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let options = &cache.options;
@@ -74,11 +76,12 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         let verb = if others.len() == 1 { "is" } else { "are" };
         remedy.push(format!("{names} {verb} paused too."));
     }
-    if attempts >= MANY_ATTEMPTS {
+    if let Some(limit) = options.attempt_limits.lowest()
+        && attempts > max_harmless_attempts(limit)
+    {
         remedy.push(format!(
-            "Some have used {attempts} attempts, and by default the service gives up after \
-             {DEFAULT_MAX_ATTEMPTS}. If the order of their streams matters, park them until the \
-             problem is fixed."
+            "Some have used {attempts} attempts, and the service is expected to give up after \
+             {limit}. If the order of their streams matters, park them until the problem is fixed."
         ));
     } else {
         remedy.push("They run again by themselves when the pause ends.");

@@ -72,7 +72,7 @@ pub(super) const DAMAGED: HealthCheck = HealthCheck {
     )],
     prefetch: |tx, options| {
         if looks_for_damage(options) {
-            overview::count_queries(tx, options.min_attempts).into()
+            overview::count_queries(tx, options.poison_threshold).into()
         } else {
             Vec::new()
         }
@@ -111,7 +111,11 @@ pub(super) const DETACHED: HealthCheck = HealthCheck {
     run: |tx, cache| Box::pin(count_detached(tx, cache)),
 };
 
-fn prefetch_totals(tx: &ReadTx<'_>, options: &CheckOptions, is_enabled: bool) -> Vec<Statement> {
+pub(super) fn prefetch_totals(
+    tx: &ReadTx<'_>,
+    options: &CheckOptions,
+    is_enabled: bool,
+) -> Vec<Statement> {
     let query = || totals::count_query(tx, options.new_within, options.dead_letters_by_hour);
     Vec::from_iter(is_enabled.then(query))
 }
@@ -125,7 +129,7 @@ fn includes_optional_checks(options: &CheckOptions) -> bool {
 }
 
 /// Returns `None` if the check that needs the totals is left out.
-async fn fetch_totals<'c>(
+pub(super) async fn fetch_totals<'c>(
     tx: &mut ReadTx<'_>,
     cache: &'c mut ServiceCache,
     is_enabled: fn(&CheckOptions) -> bool,

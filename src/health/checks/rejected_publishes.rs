@@ -24,7 +24,7 @@ pub(super) const CHECK: HealthCheck = HealthCheck {
         "Outbox messages that aren't parked, and whose error shows that RabbitMQ has rejected \
          publishes because of a missing exchange or permission. Other messages are then lost.",
     )],
-    prefetch: |tx, options| overview::count_queries(tx, options.min_attempts).into(),
+    prefetch: |tx, options| overview::count_queries(tx, options.poison_threshold).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 

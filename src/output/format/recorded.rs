@@ -1,6 +1,7 @@
 //! Stores a report as cells, so that it can be merged with the same report from other databases.
 
 use std::cmp::Ordering;
+use std::collections::BTreeSet;
 use std::io;
 
 use super::{Cell, Column, Layout, PageInfo, ReportKind, ReportOutline, ReportWriter, Summary};
@@ -98,6 +99,28 @@ impl RecordedReport {
             });
         }
         merged
+    }
+
+    /// Drops the rows that `seen` has, and adds the others to it. Only rows that name their service
+    /// can be told from those of another.
+    pub fn drop_repeated_rows(&mut self, seen: &mut BTreeSet<String>) {
+        if self.outline.columns.iter().all(|it| it.key != "service") {
+            return;
+        }
+
+        let keys = Vec::from_iter(self.rows.iter().map(|row| format!("{row:?}")));
+        let mut is_new = keys.iter().map(|key| !seen.contains(key));
+        let mut is_new_cursor = is_new.clone();
+        self.rows.retain(|_| is_new.next() == Some(true));
+        self.cursors.retain(|_| is_new_cursor.next() == Some(true));
+
+        if let Some(page) = &mut self.page
+            && self.rows.is_empty()
+            && !keys.is_empty()
+        {
+            page.total = page.total.map(|_| 0);
+        }
+        seen.extend(keys);
     }
 
     fn keep_first_page(&mut self, limit: u64, any_part_has_more: bool) -> PageInfo {

@@ -13,6 +13,7 @@ mod screen;
 mod status_line;
 mod streams;
 mod styled;
+mod tolerant;
 mod transcript;
 
 pub use console::{Console, is_closed_pipe, output_error};
@@ -29,4 +30,5 @@ pub use screen::FullScreen;
 pub use status_line::StatusLine;
 pub use streams::StandardStreams;
 pub use styled::{fold_line, parse_styles, strip_styles};
+pub use tolerant::OutputFailure;
 pub use transcript::{RemarkKind, Transcript};

@@ -54,12 +54,15 @@ struct FleetMember {
 /// The value that a command returned for one profile.
 pub struct FleetAnswer<T> {
     pub profile: String,
+    /// The server and the database, which several profiles may share.
+    pub database: String,
     pub value: T,
 }
 
 /// The result of a command that succeeded on one database.
 struct MemberResponse<T> {
     value: T,
+    database: String,
     /// The time on the server's clock.
     now: Instant,
     summary: Summary,
@@ -163,6 +166,7 @@ impl<'a> Fleet<'a> {
                         latest_now = latest_now.max(Some(response.now));
                         answers.push(FleetAnswer {
                             profile: member.profile.clone(),
+                            database: response.database,
                             value: response.value,
                         });
                     }
@@ -327,8 +331,13 @@ fn run_on_profile<T>(
         let value = work(context).await?;
         context.warn_about_schema();
         context.update_layout();
+        let target = context.store.target();
         Ok(MemberResponse {
             value,
+            database: format!(
+                "{}:{}/{}",
+                target.server.host.value, target.server.port.value, target.database.value
+            ),
             now: context.now(),
             summary: add_omissions(Summary::new(), &context.store),
         })

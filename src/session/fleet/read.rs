@@ -1,5 +1,7 @@
 //! Runs a read-only command on every database of a fleet, and prints their reports as one.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use super::{Fleet, format_heading};
 use crate::error::{ExitStatus, Result};
 use crate::output::format::{RecordedReport, ReportOutline, Summary};
@@ -19,6 +21,7 @@ impl Fleet<'_> {
 
         let mut reports = Vec::new();
         let mut texts = Vec::new();
+        let mut rows_by_database = BTreeMap::<_, BTreeSet<_>>::new();
         let responders = self
             .members
             .iter_mut()
@@ -34,8 +37,10 @@ impl Fleet<'_> {
                 texts.push(format_heading(&member.profile) + &member.transcript.text);
             }
 
-            if let Some(report) = member.transcript.report.take() {
+            if let Some(mut report) = member.transcript.report.take() {
                 member.summary = Some(report.summary.clone());
+                // Older services of one database share their dead letters.
+                report.drop_repeated_rows(rows_by_database.entry(answer.database).or_default());
                 reports.push((answer.profile, report));
             }
         }

@@ -8,6 +8,7 @@ use uuid::Uuid;
 use super::signals::{self, StopSwitch};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
+use crate::store::operator::lost_commit::{CommitStatus, with_committing_hints};
 use crate::store::{Backend, ConnectionProgress, TxPhase, UnfinishedWork};
 
 /// How long to wait for an in-flight COMMIT after Ctrl-C or `--timeout`.
@@ -15,8 +16,37 @@ const COMMIT_GRACE: Duration = Duration::from_secs(10);
 
 /// An interrupted command, and the backends that had open transactions.
 pub(super) struct Interruption {
-    pub error: Error,
+    error: Error,
     pub backends: Vec<Backend>,
+    /// The operation whose transaction was open when the command was interrupted.
+    operation: Option<Uuid>,
+    unfinished: Option<UnfinishedWork>,
+    pub is_committing: bool,
+}
+
+impl Interruption {
+    /// Adds the state in which the change was left. `commit` is what became of an unanswered COMMIT.
+    pub fn into_error(self, commit: CommitStatus) -> Error {
+        let error = self.error;
+        match (self.unfinished, self.operation, commit) {
+            (_, Some(id), CommitStatus::Committing(pid)) => {
+                with_committing_hints(error.hint("the server is still committing"), pid, id)
+            }
+            (Some(work), ..) => add_unfinished_hints(error, work),
+            (None, None, _) => error,
+            (None, Some(id), CommitStatus::Committed) => error.hint(format!(
+                "the change was committed; run {} to see what was done",
+                command!("audit show {id}")
+            )),
+            (None, Some(id), CommitStatus::Unknown) if self.is_committing => error.hint(format!(
+                "the change may or may not have been committed; run {} to check",
+                command!("audit show {id}")
+            )),
+            (None, Some(_), _) => {
+                error.hint("the transaction was rolled back, so nothing was changed")
+            }
+        }
+    }
 }
 
 /// Runs the command until it finishes, is interrupted or times out.
@@ -89,22 +119,24 @@ pub(super) async fn run_interruptibly<T>(
     }
 
     Err(Interruption {
-        error: add_state_hints(error, progress, operation),
+        error,
+        operation,
+        unfinished: progress.unfinished(),
+        is_committing: progress.phase() == TxPhase::Committing,
         backends: progress.backends(),
     })
 }
 
-/// Adds hints about the state in which the change was left. `operation` is the one whose
-/// transaction was open when the command was interrupted.
-fn add_state_hints(error: Error, progress: &ConnectionProgress, operation: Option<Uuid>) -> Error {
-    match (progress.unfinished(), operation) {
-        (Some(UnfinishedWork::Items(operation)), _) => add_resume_hints(error, operation),
-        (Some(UnfinishedWork::Waves(operation)), _) => error.hint(format!(
+/// Adds hints on how to go on with work that is partly committed.
+fn add_unfinished_hints(error: Error, work: UnfinishedWork) -> Error {
+    match work {
+        UnfinishedWork::Items(operation) => add_resume_hints(error, operation),
+        UnfinishedWork::Waves(operation) => error.hint(format!(
             "the remaining waves are all sent together in two minutes, unless you run {} or {}",
             command!("operation resume {operation}"),
             command!("operation cancel {operation}")
         )),
-        (Some(UnfinishedWork::Request(id)), _) => {
+        UnfinishedWork::Request(id) => {
             let show = command!("operation show {id}");
             let cancel = command!("operation cancel {id}");
             error
@@ -113,7 +145,7 @@ fn add_state_hints(error: Error, progress: &ConnectionProgress, operation: Optio
                 ))
                 .hint(format!("or stop it with {cancel}"))
         }
-        (Some(UnfinishedWork::Repair(id)), _) => error
+        UnfinishedWork::Repair(id) => error
             .hint(format!(
                 "continue the repair with {}; it won't repeat any work",
                 command!("operation resume {id}")
@@ -122,20 +154,14 @@ fn add_state_hints(error: Error, progress: &ConnectionProgress, operation: Optio
                 "or cancel it with {}",
                 command!("operation cancel {id}")
             )),
-        (Some(UnfinishedWork::RepairInEffect(id)), _) => error.hint(format!(
+        UnfinishedWork::RepairInEffect(id) => error.hint(format!(
             "the repair may have taken effect; {} asks the participants, and won't repeat it",
             command!("operation resume {id}")
         )),
-        (Some(UnfinishedWork::Runbook(id)), _) => error.hint(format!(
+        UnfinishedWork::Runbook(id) => error.hint(format!(
             "see what its steps have changed with {}",
             command!("operation show {id}")
         )),
-        (None, Some(operation)) if progress.phase() == TxPhase::Committing => error.hint(format!(
-            "the change may or may not have been committed; run {} to check",
-            command!("audit show {operation}")
-        )),
-        (None, Some(_)) => error.hint("the transaction was rolled back, so nothing was changed"),
-        (None, None) => error,
     }
 }
 

@@ -22,6 +22,7 @@ use crate::output::format::Redact;
 use crate::output::terminal::Console;
 use crate::session::context::{ChangeRoute, Context};
 use crate::settings::{Env, Settings, resolve};
+use crate::store::operator::lost_commit::CommitStatus;
 use crate::store::{Store, StoreTimeouts, WaitEvent, cancel};
 
 /// The longest time to wait for a member of a fleet to disconnect.
@@ -75,6 +76,7 @@ impl Launch {
             store_timeouts(&settings),
             settings.schemas.value.clone(),
         );
+        store.assume_attempt_limits(settings.max_attempts.value);
         let status_line = console.status_line();
         store.report_waits_to(move |event| match event {
             WaitEvent::Task(task) => {
@@ -168,7 +170,11 @@ async fn run_and_disconnect<T>(
     };
     let result = run_interruptibly(Box::pin(work), time_limits.work, stop_switch, &progress).await;
 
+    let mut commit = CommitStatus::Unknown;
     let disconnect = async {
+        if result.as_ref().is_err_and(|stop| stop.is_committing) {
+            commit = context.store.find_commit_status(Duration::ZERO).await;
+        }
         match &result {
             Err(Interruption { backends, .. }) if !backends.is_empty() => {
                 cancel(&progress, connect_limit, backends).await;
@@ -176,10 +182,10 @@ async fn run_and_disconnect<T>(
             _ => context.store.close().await,
         }
     };
-    // Only cancelling a statement can take this long, because it needs a new connection.
+    // Only what needs a new connection can take this long.
     let _ = tokio::time::timeout(time_limits.disconnect, disconnect).await;
 
-    result.unwrap_or_else(|interruption| Err(interruption.error))
+    result.unwrap_or_else(|interruption| Err(interruption.into_error(commit)))
 }
 
 fn store_timeouts(settings: &Settings) -> StoreTimeouts {

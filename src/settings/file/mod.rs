@@ -31,6 +31,7 @@ use super::retention::RetentionFile;
 use super::saga::SagaFile;
 use super::url_source::UrlSource;
 use super::webhook::WebhookFile;
+use crate::domain::attempt_limit::AttemptLimits;
 use crate::domain::correlation::Correlation;
 use crate::domain::redact::Redactor;
 use crate::error::{Error, Result};
@@ -140,6 +141,11 @@ pub(super) struct ProfileFile {
     /// `{correlation_id}`.
     #[serde(default, deserialize_with = "deserialize_trace_url")]
     pub trace_url: Option<String>,
+    /// The service's limit of attempts: a number, `"unlimited"`, or one for each table, such as
+    /// `{ inbox = 20 }`. The default is the library's, which is 10. Forecasts, guards and checks
+    /// depend on it.
+    #[serde(default, deserialize_with = "super::attempt_limits::deserialize")]
+    pub max_attempts: Option<AttemptLimits>,
     /// Whether to look for the library's sagas. The default is `true`.
     pub library_sagas: Option<bool>,
     /// Whether to redact everything that is printed.

@@ -259,7 +259,7 @@ impl Store {
         decision: ApprovalDecision,
     ) -> Result<()> {
         let decide = async |tx: &mut AuditedTx<'_>| {
-            tx.fetch_xid().await?;
+            tx.has_audit_record = true;
             if decision == ApprovalDecision::Rejected {
                 let stop = statement(STOP).param("operation", tx.operation_id());
                 tx.execute("wait for chunks in progress", stop).await?;

@@ -153,9 +153,9 @@ impl Store {
             Ok(TxEnd::InDoubt {
                 error,
                 scope,
-                xid: Some(xid),
+                has_audit_record: true,
             }) => {
-                let error = self.explain_lost_commit(spec, scope, &error, &xid).await;
+                let error = self.explain_lost_commit(spec, scope, &error).await;
                 Err(TxFailure::Commit(error))
             }
             Ok(TxEnd::InDoubt { error, .. }) => Err(TxFailure::Work(error)),
@@ -233,7 +233,7 @@ impl Store {
         progress.mark_committing();
         tx.read.wait.set_task("commit the change");
         let committed = tx.read.channel.execute("COMMIT").await;
-        let xid = tx.xid.take();
+        let has_audit_record = tx.has_audit_record;
         if let Err(error) = committed {
             let CommitFailure { error, in_doubt } = CommitFailure::new(error);
             let scope = match progress.unfinished() {
@@ -242,7 +242,11 @@ impl Store {
                 None => CommitScope::Change,
             };
             return if in_doubt {
-                Ok(TxEnd::InDoubt { error, scope, xid })
+                Ok(TxEnd::InDoubt {
+                    error,
+                    scope,
+                    has_audit_record,
+                })
             } else {
                 Err(error)
             };
@@ -377,7 +381,7 @@ enum TxEnd<T> {
     InDoubt {
         error: Error,
         scope: CommitScope,
-        xid: Option<String>,
+        has_audit_record: bool,
     },
 }
 

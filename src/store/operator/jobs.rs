@@ -65,7 +65,7 @@ impl Store {
             }
 
             operations::settle_by_outcomes(tx, outcomes).await?;
-            tx.fetch_xid().await?;
+            tx.has_audit_record = true;
             let finish = finish_query(
                 tx.capabilities().service.clone(),
                 Some(spec.operation_id),

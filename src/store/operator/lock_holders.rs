@@ -25,6 +25,9 @@ const MIN_HOLD_TIME: Duration = Duration::from_millis(500);
 /// How many sessions an error names.
 const MAX_NAMED_HOLDERS: usize = 3;
 
+pub const STANDBY_HINT: &str =
+    "a commit is waiting for a synchronous standby; check the replication";
+
 /// The work that needs the locks, which determines the ones that matter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LockWaiter {
@@ -55,6 +58,8 @@ pub struct LockHolder {
     kind: HeldLock,
     table_name: Option<String>,
     transaction_id: Option<String>,
+    /// Whether its COMMIT waits for a synchronous standby. Ending it would commit without that.
+    pub awaits_standby: bool,
 }
 
 impl LockHolder {
@@ -143,6 +148,9 @@ impl Store {
             ));
         }
 
+        if holders.iter().any(|holder| holder.awaits_standby) {
+            return error.hint(STANDBY_HINT);
+        }
         error.hint(format!(
             "ask the user to end the transaction, or run `SELECT {}` as that role or a member of \
              pg_signal_backend",

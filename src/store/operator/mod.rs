@@ -16,7 +16,7 @@ pub mod images;
 pub mod jobs;
 pub mod later_changes;
 pub mod lock_holders;
-mod lost_commit;
+pub mod lost_commit;
 pub mod migrate;
 mod notifications;
 pub mod operations;

@@ -10,7 +10,6 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::store::column;
 use crate::store::postgres::change::{AuditedTx, OperationSpec};
 use crate::store::postgres::query::NOTHING;
-use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
@@ -37,30 +36,10 @@ queries! {
 
     // Appends an operation's record to the audit chain.
     APPEND_AUDIT = ["SELECT whizbang_operator.append_audit($operation) AS sequence"];
-
-    // The id of the current transaction.
-    TRANSACTION_ID = ["SELECT pg_current_xact_id()::text AS xid"];
-
-    // Whether a transaction committed, aborted or is still running, and the session that is working
-    // on it. A session that never received the COMMIT is idle.
-    TRANSACTION_STATUS = ["
-        SELECT pg_xact_status($transaction::xid8) AS status,
-               (SELECT min(a.pid) FROM pg_stat_activity AS a
-                WHERE a.backend_xid = $transaction::xid8::xid AND a.state = 'active') AS active_pid"];
 }
 
 // The contexts for error messages.
 const RECORDING_TOTALS: &str = "record the totals";
-const GETTING_XID: &str = "get the transaction id";
-
-impl AuditedTx<'_> {
-    /// Fetches the transaction id, in case the commit is lost. Call this before locking the audit
-    /// chain.
-    pub(super) async fn fetch_xid(&mut self) -> Result<()> {
-        self.xid = Some(fetch_transaction_id(self).await?);
-        Ok(())
-    }
-}
 
 /// Inserts the record of a new operation.
 pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, spec: &OperationSpec) -> Result<()> {
@@ -339,61 +318,14 @@ pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>) -> Result<()>
     append_audit_after(tx, statement(NOTHING)).await
 }
 
-/// In one round trip, runs `last_write`, fetches the transaction id in case the commit is lost, and
-/// appends to the audit chain.
+/// In one round trip, runs `last_write` and appends to the audit chain.
 async fn append_audit_after(tx: &mut AuditedTx<'_>, last_write: Statement) -> Result<()> {
-    let get_xid = statement(TRANSACTION_ID).with_error_context(GETTING_XID);
     let append = statement(APPEND_AUDIT).param("operation", tx.operation_id());
-    let [_, xid_rows, _] = tx
-        .batch("write the audit record", [last_write, get_xid, append])
+    tx.batch("write the audit record", [last_write, append])
         .await
         .map_err(|error| to_audit_error(tx, error))?;
-
-    tx.xid = read::<TransactionId>(GETTING_XID, &xid_rows)?
-        .pop()
-        .map(|row| row.xid);
+    tx.has_audit_record = true;
     Ok(())
-}
-
-#[derive(FromRow)]
-struct TransactionId {
-    xid: String,
-}
-
-/// Fetches the id of the current transaction, for [`fetch_commit_status`].
-pub(super) async fn fetch_transaction_id(tx: &mut AuditedTx<'_>) -> Result<String> {
-    let query = statement(TRANSACTION_ID);
-    let transaction: TransactionId = tx.fetch_one(GETTING_XID, query).await?;
-    Ok(transaction.xid)
-}
-
-#[derive(FromRow)]
-struct TransactionStatus {
-    status: Option<String>,
-    active_pid: Option<i32>,
-}
-
-/// What became of a transaction whose COMMIT was not answered.
-#[derive(Clone, Copy)]
-pub(super) enum CommitStatus {
-    Committed,
-    Aborted,
-    /// The session with this pid has received the COMMIT, and is still working on it.
-    Committing(i32),
-    Unknown,
-}
-
-pub(super) async fn fetch_commit_status(tx: &mut ReadTx<'_>, xid: &str) -> Result<CommitStatus> {
-    let status = statement(TRANSACTION_STATUS).param("transaction", xid.to_owned());
-    let row: TransactionStatus = tx
-        .fetch_one("determine the outcome of the change", status)
-        .await?;
-    Ok(match (row.status.as_deref(), row.active_pid) {
-        (Some("committed"), _) => CommitStatus::Committed,
-        (Some("aborted"), _) => CommitStatus::Aborted,
-        (_, Some(pid)) => CommitStatus::Committing(pid),
-        (_, None) => CommitStatus::Unknown,
-    })
 }
 
 /// Turns a generic failure into an audit failure. Errors with a specific exit code keep it.

@@ -1,15 +1,22 @@
 //! Sends statements in as few round trips as their arguments allow.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use sqlx::postgres::PgRow;
-use sqlx::{AssertSqlSafe, Either, Execute, Postgres};
+use sqlx::{AssertSqlSafe, Column, Either, Execute, Postgres, Row};
 use tracing::debug;
 
 use super::read::ReadTx;
-use super::silence::Channel;
+use super::silence::{Channel, MAX_SILENT_STATEMENTS};
 use super::statement::{ALLOW_SORTING, AVOID_SORTING, BoundStatement, Statement, WireStatement};
 use crate::error::Result;
+
+/// The server holds its replies back until a message's last statement has run, or it has 8 kB to
+/// send. Once a message has taken a second, this fills that buffer, so that a slow server doesn't
+/// pass for a silent one. A notice would need PL/pgSQL, which a role may not be allowed to use.
+const PADDING: &str = include_str!("batch/padding.sql").trim_ascii_end();
+/// The idle timeout with which `probe.sql` begins every transaction.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Settings, savepoints and notifications that have not been sent yet. They are sent together with
 /// the next statement that has no bound parameters.
@@ -22,6 +29,7 @@ pub(in crate::store) struct CommandQueue {
     /// Whether a command has to run before the next statement, even if that takes an extra round
     /// trip.
     is_urgent: bool,
+    is_idle_timeout_raised: bool,
 }
 
 impl CommandQueue {
@@ -29,6 +37,7 @@ impl CommandQueue {
         Self {
             commands: vec![command],
             is_urgent: true,
+            is_idle_timeout_raised: false,
         }
     }
 
@@ -52,7 +61,36 @@ pub(super) struct StatementReply {
     pub rows_affected: u64,
 }
 
+impl StatementReply {
+    fn is_padding(&self) -> bool {
+        let column = self.rows.first().and_then(|row| row.columns().first());
+        column.is_some_and(|column| column.name() == "whizbang_padding")
+    }
+}
+
 impl ReadTx<'_> {
+    /// Lets a transaction that locks no rows stay idle while the next statement's many rows are on
+    /// their way. The server counts that time from when it has sent the last one.
+    pub(in crate::store) fn allow_slow_transfer(&mut self) {
+        let Some(limit) = self.channel.silence_limit().filter(|_| self.is_read_only) else {
+            return;
+        };
+        let milliseconds = i32::try_from(limit.max(IDLE_TIMEOUT).as_millis()).unwrap_or(i32::MAX);
+        let raise = format!("SET LOCAL idle_in_transaction_session_timeout = {milliseconds}");
+        self.queue.push(raise);
+        self.queue.is_idle_timeout_raised = true;
+    }
+
+    /// Ends [`Self::allow_slow_transfer`] with the next statement.
+    pub(super) fn end_slow_transfer(&mut self) {
+        if std::mem::take(&mut self.queue.is_idle_timeout_raised) {
+            let milliseconds = IDLE_TIMEOUT.as_millis();
+            self.queue.push_deferred(format!(
+                "SET LOCAL idle_in_transaction_session_timeout = {milliseconds}"
+            ));
+        }
+    }
+
     /// Runs statements in order and returns the rows of each. Statements without bound parameters
     /// share one round trip.
     pub(in crate::store) async fn batch<const N: usize>(
@@ -102,6 +140,7 @@ impl ReadTx<'_> {
             ));
         }
 
+        self.end_slow_transfer();
         replies.truncate(error_contexts.len());
         Ok(replies)
     }
@@ -179,16 +218,13 @@ impl ReadTx<'_> {
         let mut received = Vec::new();
         let mut outcome = Ok(());
         if self.queue.is_urgent || texts.iter().any(|text| !text.is_empty()) {
-            let queued = std::mem::take(&mut self.queue).commands;
-            let message = queued
-                .iter()
-                .chain(texts)
-                .map(String::as_str)
-                .collect::<Vec<_>>()
-                .join(";\n");
+            let queued = std::mem::take(&mut self.queue.commands);
+            self.queue.is_urgent = false;
+            let message = join_statements(&queued, texts);
 
             let query = sqlx::raw_sql(AssertSqlSafe(message));
             outcome = collect_replies(&mut self.channel, query, &mut received).await;
+            received.retain(|reply| !reply.is_padding());
             // The replies to the queued commands come first and are not needed.
             received.drain(..queued.len().min(received.len()));
         }
@@ -243,6 +279,19 @@ impl ReadTx<'_> {
             None => Ok(()),
         }
     }
+}
+
+fn join_statements(queued: &[String], texts: &[String]) -> String {
+    let texts = Vec::from_iter(texts.iter().map(String::as_str).filter(|it| !it.is_empty()));
+    let statements = if texts.len() > MAX_SILENT_STATEMENTS {
+        texts.join(&format!(";\n{PADDING};\n"))
+    } else {
+        texts.join(";\n")
+    };
+
+    let mut parts = Vec::from_iter(queued.iter().map(String::as_str));
+    parts.push(&statements);
+    parts.join(";\n")
 }
 
 /// Sends a query, and groups its rows and completion messages into one reply for each statement.

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::domain::attempt_limit::AttemptLimits;
+
 /// The tables, functions and grants of one service's schema, as detected at the start of a
 /// transaction.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -34,6 +36,8 @@ pub struct Capabilities {
     pub session_role: String,
     /// Row-level security applies to this transaction, so any result may be incomplete.
     pub has_partial_view: bool,
+    /// The limits of attempts that the profile states, which no catalog shows.
+    pub configured_limits: AttemptLimits,
     /// A policy would hide rows of the service's tables from this role.
     pub has_filtered_tables: bool,
     /// Row-level security hides items of the audit log from this role, which a DBA could arrange

@@ -65,9 +65,8 @@ pub struct AuditedTx<'c> {
     chunk: Option<i32>,
     /// The ordinals of items that are already fully recorded.
     recorded_ordinals: BTreeSet<i32>,
-    /// The server's transaction id, used to look up the result of a lost commit. Set once there is
-    /// something to commit.
-    pub(in crate::store) xid: Option<String>,
+    /// Whether it writes a record of the operation, which can show what became of a lost commit.
+    pub(in crate::store) has_audit_record: bool,
     /// Whether this transaction stores a plan.
     pub(in crate::store) saves_plan: bool,
     pub(in crate::store) trust: SchemaTrust,
@@ -112,7 +111,7 @@ impl<'c> AuditedTx<'c> {
             mode,
             chunk: None,
             recorded_ordinals: BTreeSet::new(),
-            xid: None,
+            has_audit_record: false,
             saves_plan: false,
             trust: SchemaTrust::default(),
             held_rows: BTreeMap::new(),

@@ -3,6 +3,9 @@
 use sqlx::postgres::PgDatabaseError;
 
 use super::silence::ServerSilent;
+use crate::base::sentences::as_clause;
+use crate::base::text::first_line;
+use crate::domain::redact::redact_error;
 use crate::error::{Error, ExitStatus};
 use crate::invocation::suggest::command;
 
@@ -55,7 +58,20 @@ pub fn convert_error(error_context: &str, error: sqlx::Error) -> Error {
     failure.because(ServerError {
         code: db_error.code().to_owned(),
         message: db_error.message().to_owned(),
+        explanation: find_explanation(db_error),
     })
+}
+
+/// The server's detail, unless its class of errors uses that for a row's values or for the
+/// statements of other sessions.
+fn find_explanation(db_error: &PgDatabaseError) -> Option<String> {
+    const DATA_INTEGRITY_AND_ROLLBACK_CLASSES: [&str; 3] = ["22", "23", "40"];
+
+    let class = db_error.code().get(..2)?;
+    let detail = db_error
+        .detail()
+        .filter(|_| !DATA_INTEGRITY_AND_ROLLBACK_CLASSES.contains(&class))?;
+    Some(as_clause(&redact_error(first_line(detail))))
 }
 
 fn with_privilege_hints(failure: Error, db_error: &PgDatabaseError) -> Error {
@@ -94,11 +110,12 @@ fn with_privilege_hints(failure: Error, db_error: &PgDatabaseError) -> Error {
 
 /// The server's error, without the source location that the driver adds.
 #[derive(Debug, thiserror::Error)]
-#[error("{message}")]
+#[error("{message}{}", explanation.as_ref().map(|it| format!(": {it}")).unwrap_or_default())]
 pub struct ServerError {
     /// SQLSTATE.
     pub code: String,
     message: String,
+    explanation: Option<String>,
 }
 
 /// Says why a statement failed, without anything that could be a row's value. Only the server's
@@ -158,7 +175,13 @@ fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
                  ask its owner to run ANALYZE on it",
             ),
         ),
-        "25P03" | "25P04" => (ExitStatus::Timeout, None),
+        "25P03" => (
+            ExitStatus::Timeout,
+            Some(
+                "the link may be too slow; select less at a time, or run whizbang nearer the server",
+            ),
+        ),
+        "25P04" => (ExitStatus::Timeout, None),
         "2201B" => (
             ExitStatus::Usage,
             Some(

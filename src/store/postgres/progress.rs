@@ -46,6 +46,8 @@ struct ProgressState {
     phase: TxPhase,
     backend: Option<Backend>,
     operation: Option<Uuid>,
+    /// The transaction whose COMMIT has been sent. `backend` may be one that follows up on it.
+    committing: Option<Backend>,
     unfinished: Option<UnfinishedWork>,
     /// The exit status of a stop that waits for a repair, a runbook or a replay's waves.
     postponed_stop: watch::Sender<Option<ExitStatus>>,
@@ -160,13 +162,22 @@ impl ConnectionProgress {
     }
 
     pub(in crate::store) fn mark_committing(&self) {
-        self.with_state(|state| state.phase = TxPhase::Committing);
+        self.with_state(|state| {
+            state.phase = TxPhase::Committing;
+            state.committing.clone_from(&state.backend);
+        });
+    }
+
+    /// The transaction whose COMMIT has been sent, and its operation.
+    pub(in crate::store) fn committing(&self) -> Option<(Backend, Uuid)> {
+        self.with_state(|state| state.committing.clone().zip(state.operation))
     }
 
     pub(in crate::store) fn mark_closed(&self) {
         self.with_state(|state| {
             state.phase = TxPhase::Idle;
             state.backend = None;
+            state.committing = None;
             state.operation = None;
         });
     }

@@ -47,6 +47,8 @@ pub struct ReadTx<'c> {
     pub(in crate::store) now: Instant,
     pub(in crate::store) queue: CommandQueue,
     pub(in crate::store) prefetched: PrefetchedResults,
+    /// Whether the server refuses changes and row locks.
+    pub(in crate::store) is_read_only: bool,
     /// Whether a failure aborted the transaction.
     pub(in crate::store) is_aborted: bool,
     pub(in crate::store) bounds: ScanBounds,
@@ -281,6 +283,7 @@ impl ReadTx<'_> {
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
+        self.allow_slow_transfer();
         self.flush(error_context).await?;
         let started_at = std::time::Instant::now();
         let query = statement
@@ -298,6 +301,7 @@ impl ReadTx<'_> {
             return Err(self.abort_with(error_context, error));
         }
 
+        self.end_slow_transfer();
         tracing::debug!(elapsed = ?started_at.elapsed(), "{error_context}");
         Ok(())
     }

@@ -25,6 +25,7 @@ use super::silence::{Channel, WatchedConnection};
 use super::sql_text::{replace_parameters, strip_comments};
 use super::waits::{ServerWait, WaitEvent, WaitListener};
 use crate::base::instant::Instant;
+use crate::domain::attempt_limit::AttemptLimits;
 use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::ConnectTarget;
@@ -108,6 +109,7 @@ pub struct Store {
     /// What the transactions of a dry run share.
     dry_run_reads: Option<RememberedReads>,
     partial_view: bool,
+    attempt_limits: AttemptLimits,
     on_standby: bool,
 }
 
@@ -150,6 +152,7 @@ impl Store {
             denied_objects: SharedNotes::default(),
             dry_run_reads: None,
             partial_view: false,
+            attempt_limits: AttemptLimits::default(),
             on_standby: false,
         }
     }
@@ -169,6 +172,7 @@ impl Store {
             trust: self.trust.clone(),
             denied_objects: self.denied_objects.clone(),
             partial_view: self.partial_view,
+            attempt_limits: self.attempt_limits,
             progress: self.progress.register_another(),
             ..Self::with_probe(
                 self.target().clone(),
@@ -240,6 +244,11 @@ impl Store {
     /// fails.
     pub fn accept_partial_view(&mut self) {
         self.partial_view = true;
+    }
+
+    /// Sets the limits that the profile states for its service.
+    pub fn assume_attempt_limits(&mut self, limits: AttemptLimits) {
+        self.attempt_limits = limits;
     }
 
     pub fn has_partial_view(&self) -> bool {
@@ -385,6 +394,7 @@ impl Store {
         };
         let (now, backend, mut capabilities) = self.probe_or_reconnect(begin, schema).await?;
         capabilities.has_partial_view = self.partial_view && access == TxAccess::Read;
+        capabilities.configured_limits = self.attempt_limits;
         self.on_standby = capabilities.is_standby;
         if capabilities.dead_letters_in_public || capabilities.service == "public" {
             self.services_using_public
@@ -419,6 +429,7 @@ impl Store {
             rewrite: probe.rewrite,
             now,
             prefetched: PrefetchedResults::default(),
+            is_read_only: access == TxAccess::Read,
             is_aborted: false,
             bounds,
             denied_objects: denied_objects.clone(),

@@ -19,6 +19,9 @@ use crate::base::duration::format_exact;
 /// dropped connection too.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// How many statements of one message the server may run before it has to answer.
+pub(super) const MAX_SILENT_STATEMENTS: usize = 2;
+
 /// The cause of the I/O error with which a silent connection fails.
 #[derive(Debug, thiserror::Error)]
 #[error("the server did not answer for {}", format_exact(*.0))]
@@ -39,9 +42,10 @@ struct SilenceTimer {
 }
 
 impl SilenceTimer {
-    /// The server may answer a batch only after several of its statements, so this allows for two.
     fn limit(&self) -> Duration {
-        let statements = self.statement_timeout.saturating_mul(2);
+        let statements = self
+            .statement_timeout
+            .saturating_mul(MAX_SILENT_STATEMENTS as u32);
         statements.saturating_add(self.connect_timeout)
     }
 
@@ -144,6 +148,11 @@ impl<'c> Channel<'c> {
         if let Some(timer) = &mut self.timer {
             timer.statement_timeout = timer.statement_timeout.max(timeout);
         }
+    }
+
+    /// How long it waits for a reply, unless it is unwatched.
+    pub fn silence_limit(&self) -> Option<Duration> {
+        self.timer.as_deref().map(SilenceTimer::limit)
     }
 
     /// Sends a query, and passes on each row and the completion of each statement.

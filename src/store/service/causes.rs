@@ -157,13 +157,11 @@ impl CauseFilter {
                     ..DeadLetterFilter::default()
                 })
             }
-            FailedMessages::PoisonCandidates { min_attempts } => {
-                messages.attempts.min = Some(min_attempts);
-                Self::WorkRows(WorkFilter {
-                    messages,
-                    ..WorkFilter::default()
-                })
-            }
+            FailedMessages::PoisonCandidates(threshold) => Self::WorkRows(WorkFilter {
+                messages,
+                poison_threshold: Some(threshold),
+                ..WorkFilter::default()
+            }),
         }
     }
 }

@@ -6,6 +6,7 @@ mod failures;
 mod measures;
 mod plugin_output;
 mod states;
+mod unattended;
 
 use serde_json::Value;
 

@@ -1,6 +1,7 @@
 //! Rules that hold for many commands.
 
 mod alert_causes;
+mod attempt_limits;
 mod audit_text;
 mod change_report;
 mod complete_answers;

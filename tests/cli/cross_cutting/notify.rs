@@ -219,7 +219,7 @@ async fn a_failed_post_keeps_the_result_and_is_tried_again() {
     );
     assert_eq!(webhook.check(Whizbang::new(&db)), (1, vec![]));
 
-    for (check, status) in [("dead-letters", 1), ("backlog", 0)] {
+    for (check, status) in [("dead-letters", 1), ("backlog", 3)] {
         let unknown = Whizbang::new(&db)
             .args(["check", check, "--notify", "typo"])
             .run()
@@ -554,4 +554,59 @@ async fn a_runbook_does_not_post_an_acknowledged_check_as_resolved() {
         .run()
         .expect_status(0);
     assert_eq!(event(), "acknowledged");
+}
+
+#[suite::test(era(S))]
+async fn a_post_does_not_depend_on_standard_output(db: TestDatabase) {
+    add_dead_letters(&db, 2).await;
+    let webhook = Webhook::start();
+    let config = format!("[notify.team]\nurl = '{}'\nformat = 'json'", webhook.url);
+
+    let output = Whizbang::new(&db)
+        .config(&config)
+        .args(["check", "dead-letters", "--notify", "team"])
+        .run_with_stdout(std::path::Path::new("/dev/full"));
+    assert_eq!(output.status, 1, "{output:?}");
+    assert_eq!(webhook.take_posts()[0]["state"], "warning");
+}
+
+#[suite::test(era(S))]
+async fn a_lost_post_turns_only_success_into_exit_code_3(db: TestDatabase) {
+    add_dead_letters(&db, 2).await;
+    let webhook = Webhook::start();
+    let run = |args: &[&str]| {
+        webhook.answers.lock().unwrap().push_back("404 Not Found");
+        webhook.run(Whizbang::new(&db), "json", args).0.status
+    };
+
+    assert_eq!(run(&["report"]), 3);
+    assert_eq!(run(&["check", "dead-letters"]), 1);
+}
+
+#[suite::test(era(S))]
+async fn a_quiet_job_speaks_only_of_new_dead_letters(db: TestDatabase) {
+    add_dead_letters(&db, 51).await;
+    let dir = tempfile::tempdir().unwrap();
+    let [job, paged] = ["job.toml", "paged"].map(|name| dir.path().join(name));
+    let step = format!(
+        "run = ['dlq', 'list', '--fail-if-new', '{}']",
+        paged.display()
+    );
+    std::fs::write(&job, format!("[[step]]\nname = 'page'\n{step}")).unwrap();
+    let run = || {
+        Whizbang::new(&db)
+            .args(["runbook", "-q"])
+            .args([&job])
+            .run()
+    };
+    run().expect_status(12);
+
+    let quiet = run().expect_status(0);
+    assert_eq!((quiet.stdout.as_str(), quiet.stderr.as_str()), ("", ""));
+
+    let error = "System.TimeoutException: no answer";
+    let id = db.insert(DeadLetter::outbox().error(error)).await;
+    let output = run().expect_status(12);
+    output.assert_stderr_contains(&format!("1 dead letter is new, such as {id}"));
+    output.assert_stderr_contains("no answer");
 }

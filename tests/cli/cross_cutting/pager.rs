@@ -56,7 +56,7 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
 }
 
 #[suite::test(era(C))]
-async fn a_closed_pipe_does_not_fail_a_list(db: TestDatabase) {
+async fn a_closed_pipe_does_not_change_the_exit_code_of_a_list(db: TestDatabase) {
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, status, attempts,
            error)
@@ -65,17 +65,24 @@ async fn a_closed_pipe_does_not_fail_a_list(db: TestDatabase) {
     )
     .await;
 
-    let mut list = Command::new(env!("CARGO_BIN_EXE_whizbang"))
-        .args(["poison", "list", "--limit", "900", "-o", "json"])
-        .env("WHIZBANG_DATABASE_URL", db.operator_url())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
+    for (flag, status) in [(None, 0), (Some("--fail-if-found"), 12)] {
+        let mut list = Command::new(env!("CARGO_BIN_EXE_whizbang"))
+            .args(["poison", "list", "--limit", "900", "-o", "json"])
+            .args(flag)
+            .env("WHIZBANG_DATABASE_URL", db.operator_url())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap();
 
-    // Read only the start of the list.
-    let read = list.stdout.take().unwrap().read(&mut [0]).unwrap();
-    let output = list.wait_with_output().unwrap();
-    assert_eq!((read, output.status.code()), (1, Some(0)), "{output:?}");
-    assert!(output.stderr.is_empty(), "{output:?}");
+        // Read only the start of the list.
+        let read = list.stdout.take().unwrap().read(&mut [0]).unwrap();
+        let output = list.wait_with_output().unwrap();
+        assert_eq!(
+            (read, output.status.code()),
+            (1, Some(status)),
+            "{output:?}"
+        );
+        assert!(output.stderr.is_empty(), "{output:?}");
+    }
 }

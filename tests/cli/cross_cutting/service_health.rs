@@ -395,7 +395,7 @@ async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
         &["metrics"],
         &["stream", "blocked"],
     ] {
-        let output = as_role(args).expect_status(0);
+        let output = as_role(args).expect_status(if args == ["check"] { 3 } else { 0 });
         let warnings = output
             .stderr
             .lines()

@@ -11,6 +11,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::proxy::{Proxy, Stall};
+use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 /// Connects through the proxy. With these timeouts, a silence may last nine seconds.
@@ -180,8 +181,11 @@ async fn a_commit_that_waits_for_a_standby_is_reported_and_never_cancelled() {
     let stopped = hold(1).args(["--statement-timeout", "1m"]).spawn();
     db.wait_until(is_waiting).await;
     stopped.signal(nix::sys::signal::Signal::SIGTERM);
-    stopped.wait().assert_stderr_contains("may or may not");
+    stopped.wait().assert_stderr_contains("still committing");
     assert!(db.scalar::<bool>(is_waiting).await);
+    let doctor = run_directly(&db, "doctor");
+    doctor.assert_stdout_contains("waiting for a synchronous standby");
+    assert!(!doctor.stdout.contains("pg_terminate_backend"));
 
     set_standbys("").await;
     db.wait_until("SELECT bool_and(recovery_status = 2) FROM wh_dead_letters")
@@ -317,4 +321,66 @@ async fn a_stop_does_not_wait_for_a_polite_close() {
     list.signal(nix::sys::signal::Signal::SIGTERM);
     list.wait();
     assert!(stopped_at.elapsed() < Duration::from_secs(60));
+}
+
+/// To the client, a deleted record looks like a standby that was promoted without the commit.
+#[suite::test]
+async fn a_commit_counts_only_if_the_server_has_its_record() {
+    let db = database_with_dead_letters(1).await;
+    let proxy = Proxy::new(&db);
+    proxy.stall_at("COMMIT\0", 1, Stall::After);
+
+    let hold = through(&proxy, &db, "dlq hold --all --yes").spawn();
+    db.wait_until("SELECT bool_or(recovery_status = 2) FROM wh_dead_letters")
+        .await;
+    db.execute(
+        "SET session_replication_role = replica;
+         DELETE FROM whizbang_operator.audit;
+         DELETE FROM whizbang_operator.operations",
+    )
+    .await;
+
+    let output = hold.wait().expect_status(8);
+    output.assert_stderr_contains("the change was not made");
+}
+
+/// Puts a view in a table's place, which has only the rows for which `condition` holds.
+async fn replace_with_view(db: &TestDatabase, table: &str, condition: &str) {
+    db.execute(&format!(
+        "ALTER TABLE {table} RENAME TO stored_{table};
+         CREATE VIEW {table} AS SELECT * FROM stored_{table} WHERE {condition}"
+    ))
+    .await;
+}
+
+#[suite::test]
+async fn a_server_that_keeps_finishing_statements_is_not_lost() {
+    let db = database_with_dead_letters(1).await;
+    for row in [Row::outbox(), Row::inbox(), Row::perspective_event()] {
+        db.insert(row).await;
+    }
+    for table in ["wh_outbox", "wh_inbox_state", "wh_perspective_events"] {
+        replace_with_view(&db, table, "(SELECT pg_sleep(2.5)) IS NOT NULL").await;
+    }
+
+    // The three counts take longer than the silence that these timeouts allow.
+    let line = "check backlog --statement-timeout 3400ms --connect-timeout 600ms";
+    let output = Whizbang::new(&db).by_owner().args(line.split(' ')).run();
+    assert!(!output.stdout.contains("did not answer"), "{output:?}");
+}
+
+#[suite::test]
+async fn only_a_read_of_many_rows_may_be_idle_for_longer() {
+    let db = database_with_dead_letters(1).await;
+    let is_raised = "current_setting('idle_in_transaction_session_timeout') <> '15s'";
+    replace_with_view(&db, "wh_dead_letters", is_raised).await;
+    let count = |line: &str| {
+        let output = Whizbang::new(&db).by_owner().args(line.split(' '));
+        let report = output.json_output().run().json();
+        report["data"].as_array().unwrap().len()
+    };
+
+    assert_eq!(count("dlq groups"), 1);
+    assert_eq!(count("dlq list --limit 500"), 1);
+    assert_eq!(count("dlq list"), 0);
 }

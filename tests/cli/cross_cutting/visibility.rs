@@ -165,10 +165,10 @@ async fn a_standby_of_unknown_lag_is_never_ok() {
         Some("3")
     );
     assert_eq!(metric_value(&metrics, "whizbang_instances", ""), None);
-    assert_eq!(
-        run(&db, "overview -o json").json()["data"][0]["needs"][0]["check"],
-        json!("standby")
-    );
+    let overview = run(&db, "overview -o json").json();
+    let mut needs = overview["data"][0]["needs"].as_array().unwrap().iter();
+    let first_unknown = needs.find(|it| it["state"] == "unknown").unwrap();
+    assert_eq!(first_unknown["check"], json!("standby"));
 
     db.execute("SELECT pg_wal_replay_pause()").await;
     assert_eq!(

@@ -107,7 +107,7 @@ async fn headers_are_sent_and_a_refusal_says_why_without_repeating_them() {
            headers.Authorization = { command = 'echo Bearer s3cretTwo' }";
 
     notify(Whizbang::new(&db), &config, REPORT)
-        .expect_status(0)
+        .expect_status(3)
         .assert_stderr_contains("403 Forbidden: invalid_token for [redacted]");
 
     let requests = server.take_requests();
@@ -129,7 +129,7 @@ async fn nothing_is_posted_without_a_valid_value_for_each_header() {
     for command in [r#"printf "s3cret\rX-Other: 1""#, "echo s3cret; exit 3"] {
         let config = server.config() + &format!("headers.X-Key = {{ command = '{command}' }}");
         notify(Whizbang::new(&db), &config, REPORT)
-            .expect_status(0)
+            .expect_status(3)
             .assert_stderr_contains("the header X-Key of [notify.team]");
     }
 
@@ -169,7 +169,7 @@ async fn retries_end_after_three_attempts() {
     let server = ScriptedServer::start(&[("", ""), ("429 Wait", ""), ("500 Oops", "rollup_error")]);
 
     notify(Whizbang::new(&db), &server.config(), REPORT)
-        .expect_status(0)
+        .expect_status(3)
         .assert_stderr_contains("rollup_error (tried 3 times)");
     assert_eq!(server.take_requests().len(), 3);
 }
@@ -308,6 +308,6 @@ async fn an_empty_url_affects_only_its_own_webhook() {
         .args(CHECK)
         .args(["--notify", "empty"])
         .run()
-        .expect_status(0)
+        .expect_status(3)
         .assert_stderr_contains("the URL of [notify.empty] is empty");
 }

@@ -93,9 +93,10 @@ fn the_screens_repeat_the_numbers_of_the_overview() {
     ];
     assert_adds_up(&parts.map(|pattern| numbers(&backlog, pattern)[0]));
 
-    assert_eq!(
-        numbers(&overview, "# invariants have never"),
-        numbers(&screen("invariant check"), "of # invariants are violated")
+    // The others are built in.
+    assert!(
+        numbers(&overview, "# configured invariants have never")
+            < numbers(&screen("invariant check"), "of # invariants are violated")
     );
 }
 

@@ -80,7 +80,7 @@ async fn a_replaced_dead_letter_counts_as_closed(db: TestDatabase) {
         let shown = run(&db, &[command]).stdout.to_lowercase();
         assert!(!shown.contains("on hold"), "{shown}");
     }
-    run(&db, &["report"]).assert_stdout_contains("2 (2 not recovered)");
+    run(&db, &["report"]).assert_stdout_contains("2 (1 not recovered)");
     Screens::new().add(&run(&db, &["dlq", "list"]));
 }
 

@@ -53,7 +53,7 @@ async fn insert_failing(db: &TestDatabase, number: u128, stream: u128) -> Uuid {
     let message = insert_plain(db, number, stream).await;
     db.execute(&format!(
         "UPDATE wh_outbox
-         SET attempts = 12, status = 32769, failure_reason = 2, error = 'Network timeout',
+         SET attempts = 10, status = 32769, failure_reason = 2, error = 'Network timeout',
              scheduled_for = now() + interval '4 minutes'
          WHERE message_id = '{message}'"
     ))

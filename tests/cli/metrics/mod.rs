@@ -212,7 +212,7 @@ async fn several_services_share_a_metric_family(db: TestDatabase) {
 }
 
 #[suite::test(era(C))]
-async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run(db: TestDatabase) {
+async fn a_textfile_is_complete_readable_and_never_up_after_a_failed_run(db: TestDatabase) {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("whizbang.prom");
     let write = || Whizbang::new(&db).args(["metrics", "--textfile", path.to_str().unwrap()]);
@@ -227,8 +227,18 @@ async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run(db: TestD
         0o644
     );
 
-    write().args(["--schema", "nowhere"]).run().expect_status(7);
-    assert_eq!(std::fs::read_to_string(&path).unwrap(), first);
+    let down = format!("whizbang_up{{database=\"{}\"}} 0", db.name());
+    for failure in [
+        ["--schema", "nowhere"],
+        ["--timeout", "1ns"],
+        ["--profile", "nobody"],
+    ] {
+        write().run().expect_status(0);
+        assert_ne!(write().args(failure).run().status, 0);
+        let text = std::fs::read_to_string(&path).unwrap();
+        let samples = Vec::from_iter(text.lines().filter(|line| !line.starts_with('#')));
+        assert_eq!(samples, [&down], "{failure:?}");
+    }
 
     db.insert(Row::outbox()).await;
     write().run().expect_status(0);

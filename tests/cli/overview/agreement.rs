@@ -24,7 +24,7 @@ async fn troubled_service() -> TestDatabase {
     for reason in [8, 3, 3] {
         db.insert(DeadLetter::outbox().reason(reason)).await;
     }
-    db.insert(DeadLetter::outbox().given_up()).await;
+    db.insert(DeadLetter::outbox().given_up_by_operator()).await;
 
     let stream = Uuid::now_v7();
     for row in [

@@ -63,7 +63,8 @@ fn each_count_equals_the_rows_of_its_command() {
         };
 
         // The list of stuck sagas includes the failed compensations, and its footer says so.
-        if line["check"] == "stuck-sagas" {
+        // The check of the invariants includes the built-in ones.
+        if line["check"] == "stuck-sagas" || line["check"] == "invariants" {
             continue;
         }
 

@@ -22,7 +22,7 @@ async fn failing_messages_are_listed_counted_and_scheduled() {
     let failed = |attempts| Row::outbox().attempts(attempts).failed(timeout).reason(2);
     db.insert(Row::outbox().attempts(16).scheduled_in("2h 30m"))
         .await;
-    db.insert(failed(12).scheduled_in("4m 30s")).await;
+    db.insert(failed(10).scheduled_in("4m 30s")).await;
     db.insert(failed(11).reason(4).parked()).await;
     db.insert(failed(4).scheduled_in("3m 30s")).await;
 

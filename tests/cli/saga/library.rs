@@ -89,14 +89,13 @@ fn rows(output: Output) -> Vec<Value> {
     output.json()["data"].as_array().unwrap().clone()
 }
 
-/// The overview reports the stuck sagas. `check` only does on request, and `metrics` never.
 fn assert_monitoring_of_four_stuck_sagas(db: &TestDatabase) {
     let needs = &rows(run(db, "", &["overview"]))[0]["needs"];
     assert_eq!(needs[0]["text"], "4 library sagas are stuck", "{needs}");
-    assert!(!run(db, "", &["check"]).stdout.contains("library-sagas"));
+    run(db, "", &["check"]).assert_stdout_contains("library_sagas = false");
 
     let metrics = Whizbang::new(db).args(["metrics"]).run().expect_status(0);
-    assert!(!metrics.stdout.contains("library-sagas"));
+    metrics.assert_stdout_contains("library-sagas");
 
     run(db, "", &["check", "library-sagas"]).expect_status(1);
 }
@@ -513,11 +512,8 @@ async fn unreadable_or_locked_read_models_break_nothing() {
             .run()
     };
     let overview = as_role(&["overview"]).expect_status(0);
-    assert!(
-        !overview.stdout.contains("saga") && overview.stderr.matches("lacks grants").count() == 1,
-        "{overview:?}"
-    );
-    assert!(!as_role(&["check"]).stderr.contains("lacks grants"));
+    overview.assert_stdout_contains("library-sagas");
+    as_role(&["check"]).assert_stdout_contains("library-sagas UNKNOWN");
 
     as_role(&["check", "library-sagas"]).expect_status(3);
     let replay = [

@@ -26,6 +26,20 @@ impl TriageScreen {
 }
 
 #[suite::test]
+fn invariants_that_were_never_checked_are_checked_with_a_key() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    let mut screen = TriageScreen::open(demo.command(&["--profile", "demo"]));
+    screen.expect_number("Invariants", Some(4));
+
+    screen.select_problem("Invariants");
+    screen.use_offer("r check now");
+    screen.expect_screen("Esc close");
+    screen.press("\r", "q quit");
+    screen.expect_number("Invariants", None);
+}
+
+#[suite::test]
 fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -66,16 +80,10 @@ fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     screen.press("/nothing is queued\r", "c repair 5");
     screen.use_offer("c repair 5");
     screen.confirm_repair("they have no messages left");
-    screen.press("/\r", "Invariants");
+    screen.press("/\r", "Findings");
 
     // The others wait for messages on hold, so they are postponed.
     screen.expect_number("Stuck sagas", None);
-
-    screen.select_problem("Invariants");
-    screen.use_offer("r check now");
-    screen.expect_screen("Esc close");
-    screen.press("\r", "q quit");
-    screen.expect_number("Invariants", None);
 
     // The first four findings are those of the postponed sagas.
     for (last, left) in [("6 of 6", Some(5)), ("5 of 5", None)] {

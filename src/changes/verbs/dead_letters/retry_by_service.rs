@@ -12,6 +12,7 @@ use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
 use crate::changes::verbs::work_rows::retry::RetryOptions;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
+use crate::domain::dead_letter::RECOVERY_IS_BEHIND;
 use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::Warning;
@@ -110,6 +111,12 @@ impl DeadLetterRule for RetryByServiceVerb {
                 None => handover::describe_scan(step),
             });
 
+            if let Some(overdue) = letter.describe_overdue_retry(tx.now()) {
+                item.warnings.push(Warning::new(
+                    format!("{overdue} A replay doesn't depend on it."),
+                    format!("Their retries are overdue, so {RECOVERY_IS_BEHIND}. A replay doesn't depend on it."),
+                ));
+            }
             if may_end_at_restart {
                 item.warnings.push(Warning::general(
                     "The service's generation is unknown, so a restart may cancel that time and \

@@ -30,8 +30,9 @@ use crate::store::service::dead_letters::copies::DeadLetterColumn;
 const BUFFER_BYTES: usize = 256 * 1024;
 /// The scan yields this often, so that Ctrl-C is noticed.
 const BYTES_PER_YIELD: u64 = 256 * 1024;
-/// A batch of lines for the server ends with the line that reaches this many bytes.
-const BATCH_BYTES: usize = 8 * 1024 * 1024;
+/// A batch of lines for the server ends with the line that reaches this many bytes. The server
+/// counts a transaction as idle while it receives one, so a slow link must carry it in seconds.
+const BATCH_BYTES: usize = 1024 * 1024;
 /// How many bad lines an error lists.
 const MAX_LISTED_ERRORS: usize = 5;
 

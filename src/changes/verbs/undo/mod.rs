@@ -18,7 +18,6 @@ pub use self::verb::UndoVerb;
 use super::guards::rerun::RerunGuard;
 use crate::base::text::counted;
 use crate::changes::verbs::work_rows::attempt_limit;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::ChangeAction;
 use crate::domain::rerun::BREAK_AT_MOST_ONCE;
 use crate::error::{Error, ExitStatus, Result};
@@ -67,6 +66,7 @@ pub fn check_undoable(
 struct RecordedUndoOptions {
     operation: Uuid,
     undoes: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
     max_attempts: Option<i32>,
 }
 
@@ -88,7 +88,7 @@ pub fn from_plan(parameters: &Value, context: &Context<'_>) -> Result<UndoVerb> 
     UndoVerb::new(
         UndoSettings {
             reset_attempts: was_given(parameters, attempt_limit::RESET_ATTEMPTS),
-            max_attempts: max_attempts.unwrap_or(defaults.max_attempts),
+            max_attempts,
             break_at_most_once: was_given(parameters, BREAK_AT_MOST_ONCE),
             rerun: RerunGuard::from_recorded(parameters),
             ..defaults
@@ -106,7 +106,7 @@ impl UndoSettings {
             action,
             method: UndoMethod::for_action(action)?,
             reset_attempts: false,
-            max_attempts: DEFAULT_MAX_ATTEMPTS,
+            max_attempts: None,
             break_at_most_once: false,
             rerun: RerunGuard::default(),
             purpose: UndoPurpose::Requested,
@@ -281,7 +281,7 @@ pub struct UndoSettings {
     pub action: ChangeAction,
     pub method: UndoMethod,
     pub reset_attempts: bool,
-    pub max_attempts: i32,
+    pub max_attempts: Option<i32>,
     pub break_at_most_once: bool,
     pub rerun: RerunGuard,
     pub purpose: UndoPurpose,

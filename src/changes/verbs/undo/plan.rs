@@ -16,6 +16,7 @@ use crate::changes::verbs::work_rows::is_due;
 use crate::changes::verbs::work_rows::renew_pauses::warn_about_remaining_pauses;
 use crate::changes::verbs::work_rows::{self, attempt_limit, retention};
 use crate::changes::{Release, RunnableMessage};
+use crate::domain::attempt_limit::{AttemptLimit, AttemptLimits};
 use crate::domain::change::{ChangeAction, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
@@ -33,7 +34,7 @@ use crate::store::operator::undo::{self, DoneItem};
 use crate::store::service::health::instances;
 use crate::store::service::messages::rejections;
 use crate::store::service::messages::rerun::dead_letters_query;
-use crate::store::service::work_rows::{parks, pauses};
+use crate::store::service::work_rows::{parks, pauses, retry_ends};
 use crate::store::service::{dead_letters, service_settings};
 
 /// A recorded item, with the current state of its rows.
@@ -212,10 +213,13 @@ pub async fn plan(
 
     let mut planned = find(tx, ids, settings).await?;
     let retention = service_settings::fetch_inbox_retention(tx).await?;
+    let recorded = planned.iter().filter_map(|item| item.facts.as_ref());
+    let rows = Vec::from_iter(recorded.filter_map(|it| it.recorded.row_before.as_ref()));
+    let limits = retry_ends::fetch_reached_limits(tx, &rows).await?;
     for item in &mut planned {
         let is_pruned = item.has_objection(ObjectionCode::Pruned);
         if !is_pruned {
-            plan_restored_row(tx, item, settings, retention);
+            plan_restored_row(tx, item, settings, retention, limits);
         }
     }
 
@@ -266,17 +270,20 @@ fn plan_restored_row(
     item: &mut PlannedItem<UndoItem>,
     settings: UndoSettings,
     retention: Duration,
+    limits: AttemptLimits,
 ) {
     let Some(facts) = &mut item.facts else { return };
     let Some(mut row) = facts.recorded.row_before.clone() else {
         return;
     };
     let now = tx.now();
+    let limit = limits.of(row.table).overridden_by(settings.max_attempts);
 
     if row.is_parked() && !settings.reset_attempts {
         item.warnings
             .extend(attempt_limit::parked_past_limit_warning(
                 &row,
+                limit,
                 tx.capabilities(),
             ));
     }
@@ -295,7 +302,7 @@ fn plan_restored_row(
         facts.placed_at = Some(row.created_at);
     }
 
-    warn_about_restored_row(tx, item, row, settings, retention);
+    warn_about_restored_row(tx, item, row, settings, retention, limit);
 }
 
 /// The message that runs again, or sooner, if an item is undone.
@@ -485,6 +492,7 @@ fn warn_about_restored_row(
     row: WorkRow,
     settings: UndoSettings,
     retention: Duration,
+    limit: AttemptLimit,
 ) {
     let current_schedule = item
         .facts
@@ -510,11 +518,8 @@ fn warn_about_restored_row(
             work_rows::object_if_at_most_once(&row).map(|objection| objection.to_warning()),
         );
         if !settings.reset_attempts {
-            item.warnings.extend(attempt_limit::at_limit_warning(
-                &row,
-                settings.max_attempts,
-                tx.capabilities(),
-            ));
+            item.warnings
+                .extend(attempt_limit::at_limit_warning(&row, limit));
         }
     }
 

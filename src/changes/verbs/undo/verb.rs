@@ -338,7 +338,7 @@ impl Verb for UndoVerb {
         json!(super::RecordedUndoOptions {
             operation,
             undoes: action.name().to_owned(),
-            max_attempts: Some(max_attempts)
+            max_attempts
         })
     }
 

@@ -5,7 +5,7 @@ use clap::Args;
 use serde::{Deserialize, Serialize};
 
 use super::rule::PlannedRow;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::attempt_limit::AttemptLimit;
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::tables::WorkTable;
@@ -16,7 +16,7 @@ use crate::store::service::schema::capabilities::Capabilities;
 pub const RESET_ATTEMPTS: &str = "--reset-attempts";
 
 // How to treat the attempt count of a row that will run again.
-#[derive(Args, Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Args, Clone, Copy, Debug, Default, Serialize, Deserialize)]
 #[command(next_help_heading = "Guards")]
 pub struct AttemptLimitArgs {
     /// Reset the attempt count to zero
@@ -27,24 +27,10 @@ pub struct AttemptLimitArgs {
     #[arg(long)]
     #[serde(default)]
     pub keep_attempts: bool,
-    /// Maximum number of attempts the service makes
-    #[arg(
-        long,
-        value_name = "N",
-        default_value_t = DEFAULT_MAX_ATTEMPTS,
-        value_parser = at_least(1_i32)
-    )]
-    pub max_attempts: i32,
-}
-
-impl Default for AttemptLimitArgs {
-    fn default() -> Self {
-        Self {
-            reset_attempts: false,
-            keep_attempts: false,
-            max_attempts: DEFAULT_MAX_ATTEMPTS,
-        }
-    }
+    /// Maximum number of attempts the service makes [default: the profile's `max_attempts`, or 10]
+    #[arg(long, value_name = "N", value_parser = at_least(1_i32))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_attempts: Option<i32>,
 }
 
 impl AttemptLimitArgs {
@@ -57,11 +43,12 @@ impl AttemptLimitArgs {
     }
 
     /// Objects to running a row at the attempt limit, or only warns with `--keep-attempts`.
-    pub fn check(self, item: &mut PlannedItem<PlannedRow>, capabilities: &Capabilities) {
-        let Some(PlannedRow { row, .. }) = &item.facts else {
+    pub fn check(self, item: &mut PlannedItem<PlannedRow>) {
+        let Some(facts) = &item.facts else {
             return;
         };
-        let Some(warning) = at_limit_warning(row, self.max_attempts, capabilities) else {
+        let limit = facts.attempt_limit().overridden_by(self.max_attempts);
+        let Some(warning) = at_limit_warning(&facts.row, limit) else {
             return;
         };
 
@@ -89,26 +76,25 @@ impl AttemptLimitArgs {
     }
 }
 
-/// Warns if the next claim dead-letters a row. A service without dead letters has no attempt limit.
-pub fn at_limit_warning(
-    row: &WorkRow,
-    max_attempts: i32,
-    capabilities: &Capabilities,
-) -> Option<Warning> {
-    if !row.is_at_cap(max_attempts) || !capabilities.has_dead_letters() {
-        return None;
-    }
-
+/// Warns if the next claim dead-letters a row.
+pub fn at_limit_warning(row: &WorkRow, limit: AttemptLimit) -> Option<Warning> {
+    let max_attempts = limit.max().filter(|_| limit.is_reached_by(row))?;
     let unit = if row.failures.is_some() {
         "failures"
     } else {
         "attempts"
     };
 
+    let condition = if limit.is_doubted_by(row) {
+        ", unless its limit is higher (`max_attempts` in the profile)"
+    } else {
+        ""
+    };
+
     Some(Warning::new(
         format!(
             "It has used {} of {max_attempts} {unit}, so the service will dead-letter it without \
-             running it.",
+             running it{condition}.",
             row.tries()
         ),
         "They have used all their attempts, so the service will dead-letter them without running \
@@ -118,8 +104,13 @@ pub fn at_limit_warning(
 
 /// Warns if maintenance dead-letters an inbox row past the attempt limit, even while it is parked
 /// (facts §6.35).
-pub fn parked_past_limit_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<Warning> {
-    let is_exhausted = row.table == WorkTable::Inbox && row.attempts > DEFAULT_MAX_ATTEMPTS;
+pub fn parked_past_limit_warning(
+    row: &WorkRow,
+    limit: AttemptLimit,
+    capabilities: &Capabilities,
+) -> Option<Warning> {
+    let is_exhausted =
+        row.table == WorkTable::Inbox && limit.max().is_some_and(|max| row.attempts > max);
     if !is_exhausted || !capabilities.has_function("wh_drop_exhausted_inbox_rows") {
         return None;
     }

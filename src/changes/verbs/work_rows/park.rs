@@ -11,7 +11,6 @@ use crate::changes::verbs::work_rows::reschedule::{reschedule, rescheduled_value
 use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, attempt_limit};
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
@@ -99,7 +98,10 @@ impl ParkRule {
             return;
         };
 
-        if let Some(warning) = attempt_limit::parked_past_limit_warning(row, tx.capabilities()) {
+        let limit = batch.limits.of(row.table);
+        if let Some(warning) =
+            attempt_limit::parked_past_limit_warning(row, limit, tx.capabilities())
+        {
             let promote = work_rows::suggest_command("promote", row.message_id, batch.table);
             let message = format!(
                 "{} Use {promote} to hold it as a dead letter instead.",
@@ -111,11 +113,8 @@ impl ParkRule {
                 message,
             ));
         } else if until != Instant::Infinity && !self.reset.reset_attempts {
-            item.warnings.extend(attempt_limit::at_limit_warning(
-                row,
-                DEFAULT_MAX_ATTEMPTS,
-                tx.capabilities(),
-            ));
+            item.warnings
+                .extend(attempt_limit::at_limit_warning(row, limit));
         }
     }
 }

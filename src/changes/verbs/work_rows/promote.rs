@@ -14,8 +14,8 @@ use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{followers, tails};
 use crate::changes::{self, done, not_done};
+use crate::domain::attempt_limit::AttemptLimits;
 use crate::domain::audit_record::PromoteRecord;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::{PLACEHOLDER_GENERATION, RecoveryRules};
 use crate::domain::effect::Effect;
@@ -58,7 +58,8 @@ pub enum PromotedFate {
 pub struct PromoteOptions {
     pub failure_reason: Option<FailureReason>,
     pub generation: Option<String>,
-    pub max_attempts: i32,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_attempts: Option<i32>,
     pub fate: PromotedFate,
     /// The items are whole tails of streams, each listed from its last message to its first.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -70,7 +71,7 @@ impl Default for PromoteOptions {
         Self {
             failure_reason: None,
             generation: None,
-            max_attempts: DEFAULT_MAX_ATTEMPTS,
+            max_attempts: None,
             fate: PromotedFate::Hold,
             with_followers: false,
         }
@@ -87,6 +88,7 @@ pub struct PromoteRule {
     generation: OnceCell<String>,
     /// Whether rows were moved on a service whose own retry damages them.
     may_have_moved_damaged: Cell<bool>,
+    limits: Cell<AttemptLimits>,
 }
 
 impl PromoteVerb {
@@ -104,6 +106,7 @@ impl PromoteVerb {
             author,
             options,
             generation,
+            limits: Cell::default(),
             may_have_moved_damaged: Cell::new(false),
         };
         Self { rule, guards }
@@ -121,10 +124,13 @@ impl PromoteRule {
     /// A message that is left to the service gets the reason that the service would record, because
     /// that selects the recovery policy.
     fn failure_reason(&self, row: &WorkRow) -> FailureReason {
+        let limit = self.limits.get().of(row.table);
+        let max_attempts = limit.overridden_by(self.options.max_attempts).max();
+
         if let Some(reason) = self.options.failure_reason {
             reason
         } else if self.options.fate == PromotedFate::Service
-            && row.tries() >= self.options.max_attempts
+            && max_attempts.is_some_and(|max| row.tries() >= max)
         {
             FailureReason::MAX_ATTEMPTS_EXCEEDED
         } else {
@@ -445,6 +451,7 @@ impl WorkRowRule for PromoteRule {
     }
 
     async fn resolve_options(&self, tx: &mut ReadTx<'_>) -> Result<()> {
+        self.limits.set(tx.capabilities().attempt_limits());
         if self.generation.get().is_none() {
             let generation = promotion::find_generation(tx).await?;
             self.generation

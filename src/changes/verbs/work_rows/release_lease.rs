@@ -10,7 +10,6 @@ use crate::changes::verbs::work_rows::retention::{self, RetentionFlag};
 use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVerb};
 use crate::changes::verbs::work_rows::{self, attempt_limit, followers};
 use crate::changes::{done, moved};
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
@@ -99,8 +98,7 @@ impl WorkRowRule for ReleaseLeaseRule {
 
             item.warnings.extend(attempt_limit::at_limit_warning(
                 row,
-                DEFAULT_MAX_ATTEMPTS,
-                tx.capabilities(),
+                batch.limits.of(row.table),
             ));
             item.warnings
                 .extend(work_rows::claim_warning(row, tx.capabilities()));

@@ -33,7 +33,8 @@ pub(super) async fn renew_pauses(
     let mut renewed_count = 0;
     for (queued_type, messages) in pauses::find_renewable(tx, parked_ids).await? {
         let table = queued_type.table;
-        for batch in renewal::renew(messages, until, tx.now()).chunks(ROWS_PER_STATEMENT) {
+        let limit = tx.capabilities().attempt_limits().of(table);
+        for batch in renewal::renew(messages, until, limit, tx.now()).chunks(ROWS_PER_STATEMENT) {
             let ids = schedules::renew_pauses(tx, table, batch).await?;
             let renewed = batch.iter().filter(|(row, _)| ids.contains(&row.id));
             let has_joined = |row: &PausedMessage| row.event == Some(ParkEvent::Joined);

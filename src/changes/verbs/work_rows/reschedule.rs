@@ -10,7 +10,6 @@ use super::{is_due, retention, rows_in_table};
 use crate::base::instant::Instant;
 use crate::changes::{done, moved};
 use crate::domain::audit_record::{ResetCounts, ScheduleColumns, ScheduleRecord};
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -92,7 +91,7 @@ impl ScheduleChange {
         json!(ScheduleRecord {
             columns: self.assigned_columns(facts),
             scheduled_for_before: row.scheduled_for,
-            at_cap_before: row.is_at_cap(DEFAULT_MAX_ATTEMPTS),
+            at_cap_before: facts.attempt_limit().is_reached_by(row),
             at_most_once: row.at_most_once_schedule.is_some(),
             parked_until: facts.parked_until,
             ended_parks: facts.ended_parks.clone(),

@@ -122,7 +122,7 @@ impl WorkRowRule for RetryRule {
             item.warnings
                 .extend(work_rows::claim_warning(row, tx.capabilities()));
             retention::renew_or_check(item, retention);
-            self.attempt_limit.check(item, tx.capabilities());
+            self.attempt_limit.check(item);
         }
 
         work_rows::warn_about_passed(tx, planned).await

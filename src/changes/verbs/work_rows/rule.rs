@@ -12,6 +12,7 @@ use super::{
 };
 use crate::base::instant::Instant;
 use crate::changes::{ItemBatch, Locks, OnLocked, Release, RunnableMessage, Verb, done};
+use crate::domain::attempt_limit::{AttemptLimit, AttemptLimits};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::diagnosis::UNSUPPORTED_SERVICE;
 use crate::domain::effect::Effect;
@@ -24,6 +25,7 @@ use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded;
 use crate::store::operator::bulk::MemberSelection;
+use crate::store::service::work_rows::retry_ends;
 use crate::store::service::writes::set_aside;
 use crate::store::{AuditedTx, ReadTx};
 
@@ -128,6 +130,10 @@ pub struct PlannedRow {
 }
 
 impl PlannedRow {
+    pub fn attempt_limit(&self) -> AttemptLimit {
+        self.batch.limits.of(self.row.table)
+    }
+
     /// The command that dead-letters the row, if the service has dead letters.
     pub fn suggest_promote(&self) -> Option<String> {
         let promote = suggest_command("promote", self.row.message_id, self.batch.table);
@@ -147,6 +153,7 @@ pub struct RowBatch {
     pub now: Instant,
     pub queues: StreamQueues,
     pub has_dead_letters: bool,
+    pub limits: AttemptLimits,
 }
 
 /// The verb that applies a [`WorkRowRule`].
@@ -235,7 +242,10 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             Some(queues) => queues,
             None => StreamQueues::fetch(tx, &found).await?,
         };
+        let rows = Vec::from_iter(found.iter().filter_map(|item| item.facts.as_ref()));
+        let limits = retry_ends::fetch_reached_limits(tx, &rows).await?;
         let batch = Rc::new(RowBatch {
+            limits,
             table,
             now: tx.now(),
             queues,

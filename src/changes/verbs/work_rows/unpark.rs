@@ -218,7 +218,7 @@ impl WorkRowRule for UnparkRule {
                     .is_some_and(|it| !it.batch.queues.may_have_followers(&it.row));
                 item.effects.push(describe_trial(is_alone));
             } else {
-                self.attempt_limit.check(item, tx.capabilities());
+                self.attempt_limit.check(item);
             }
         }
 

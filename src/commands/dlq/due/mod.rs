@@ -234,10 +234,10 @@ impl listing::PagedList for DueListing {
     }
 
     fn on_row_shown(&mut self, (_, row): &Self::Row) {
-        let step = row
-            .as_read()
-            .and_then(|(due, _)| policy_step(&due.letter, due.next));
-        self.shown.add(step);
+        let due = row.as_read().map(|(due, _)| due);
+        self.shown
+            .add(due.and_then(|due| policy_step(&due.letter, due.next)));
+        self.shown.has_overdue |= due.is_some_and(|due| due.letter.overdue_since.is_some());
     }
 
     fn headline(&self) -> Option<String> {

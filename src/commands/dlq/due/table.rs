@@ -3,7 +3,7 @@
 use super::{DueDeadLetterRow, policy_step};
 use crate::base::ids::IdSpace;
 use crate::base::text::counted;
-use crate::domain::dead_letter::NextRecovery;
+use crate::domain::dead_letter::{NextRecovery, RECOVERY_IS_BEHIND};
 use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState};
 use crate::output::format::{Cell, Column, Field, InService, Tone};
 use crate::reporting::columns::{ERROR, MESSAGE};
@@ -44,6 +44,7 @@ pub(super) struct DueTotals {
     retried: u64,
     held: u64,
     given_up: u64,
+    pub has_overdue: bool,
 }
 
 impl DueTotals {
@@ -81,11 +82,16 @@ impl DueTotals {
                 "dead letters will be given up.",
             ),
         ];
-        let sentences: Vec<String> = outcomes
+        let mut sentences: Vec<String> = outcomes
             .into_iter()
             .filter(|(count, ..)| *count > 0)
             .map(|(count, one, many)| counted(count, one, many))
             .collect();
+        if self.has_overdue {
+            sentences.push(format!(
+                "The oldest has been due for over a day, so {RECOVERY_IS_BEHIND}."
+            ));
+        }
         (!sentences.is_empty()).then(|| sentences.join(" "))
     }
 }

@@ -53,7 +53,7 @@ impl DlqGroupsArgs {
         let details = choose_details(&layout, &KIND)?;
         let style = TableStyle::for_width(&layout);
 
-        let answers = fleet.run_on_all(async |context| {
+        let mut answers = fleet.run_on_all(async |context| {
             partial_reads::choose_depth(context, layout.is_human_readable())?;
             let filter = self.filter.clone().into_filter(&context.settings)?;
 
@@ -85,6 +85,7 @@ impl DlqGroupsArgs {
             })
         });
 
+        drop_shared_groups(&mut answers);
         let mut steps = choose_steps(&answers, self.groups.limit() as usize);
         let mut groups = merge_by_signature(answers);
         let group_count = groups.len();
@@ -132,6 +133,19 @@ impl DlqGroupsArgs {
         fleet.console.suggest(steps);
 
         Ok(fleet.list_exit_status(group_count))
+    }
+}
+
+/// Keeps the groups of a table only for the first profile that reads it. Older services of one
+/// database share their dead letters.
+fn drop_shared_groups(answers: &mut [FleetAnswer<ProfileGroups>]) {
+    let mut seen = BTreeSet::new();
+    for answer in answers {
+        answer.value.rows.retain(|line| {
+            let table = (answer.database.clone(), line.service.clone());
+            let newest = line.dead_letters.as_ref().map(|group| group.sample_id);
+            newest.is_none_or(|id| seen.insert((table, id)))
+        });
     }
 }
 

@@ -326,7 +326,9 @@ fn describe_others(totals: Option<DeadLetterTotals>) -> Option<String> {
         .collect();
 
     let parts = (!parts.is_empty()).then(|| list_in_prose(&parts))?;
-    Some(format!("Besides these, {parts}."))
+    let overdue = totals.describe_overdue();
+    let sentences = [Some(format!("Besides these, {parts}.")), overdue];
+    Some(Vec::from_iter(sentences.into_iter().flatten()).join(" "))
 }
 
 /// Fetches the error groups, keyed by the schema that holds the dead letters.

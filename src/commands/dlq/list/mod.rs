@@ -2,6 +2,7 @@
 
 mod reported;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -10,11 +11,15 @@ use uuid::Uuid;
 use super::totals;
 use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
+use crate::base::text::counted;
 use crate::changes::check_exclusions_of_list;
+use crate::commands::runbook::report_news;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::judgement::Judgement;
+use crate::domain::runbook::StepNews;
+use crate::domain::signature::normalize_error;
 use crate::domain::sort_order::{DeadLetterPosition, TimeOrder, TimePosition};
 use crate::domain::status::RecoveryStatus;
 use crate::domain::status_filter::StatusFilter;
@@ -27,7 +32,7 @@ use crate::output::format::{
     ReportKind, ReportShape, TimedStatus,
 };
 use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell};
-use crate::reporting::error_cells::{error_cell, signature_cell};
+use crate::reporting::error_cells::{error_cell, short_headline, signature_cell};
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::verdicts::{
@@ -71,9 +76,13 @@ pub struct DlqListArgs {
 }
 
 impl DlqListArgs {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.fail_if_new.is_some() {
             self.validate_fail_if_new(context)?;
+            // All rows are compared, so a short page deserves no warning, which cron would mail.
+            if context.globals.output.quiet {
+                self.page.request_first_page();
+            }
         }
         self.filter.messages.warn_about_mistakes(context.console);
 
@@ -84,7 +93,7 @@ impl DlqListArgs {
 
         let mut list = DeadLetterListing::new(filter, self.sort, filter_flags);
         let status = listing::run(context, &mut list, &self.page).await?;
-        let are_all_closed = list.shown_totals.closed == list.shown_ids.len() as u64;
+        let are_all_closed = list.shown_totals.closed == list.shown_count;
         if status == ExitStatus::Found && are_all_closed && list.filter.statuses.is_empty() {
             context.console.warn(
                 "the listed dead letters are closed, but `--fail-if-found` counts them. To count \
@@ -93,7 +102,7 @@ impl DlqListArgs {
         }
 
         if let Some(file) = &self.fail_if_new
-            && record_new(context, &mut list, self.page.limit(), file).await?
+            && record_new(context, &mut list, file).await?
         {
             return Ok(ExitStatus::Found);
         }
@@ -133,33 +142,39 @@ pub async fn fetch_newest(
 async fn record_new(
     context: &mut Context<'_>,
     list: &mut DeadLetterListing,
-    page_limit: u64,
     file: &Path,
 ) -> Result<bool> {
-    let shown_ids = std::mem::take(&mut list.shown_ids);
-    let mut matching_ids = shown_ids.clone();
-    let is_page_full = shown_ids.len() as u64 == page_limit;
-    if is_page_full {
-        listing::for_each(context, list, |(position, _)| {
-            matching_ids.push(position.id);
-        })
-        .await?;
+    let reported_ids = reported::read(file)?;
+    let mut matching_ids = BTreeSet::new();
+    let mut newest = None;
+    listing::for_each(context, list, |(position, row)| {
+        matching_ids.insert(position.id);
+        if newest.is_none() && !reported_ids.contains(&position.id) {
+            let error = row.as_read().and_then(|row| row.letter.error_text.clone());
+            newest = Some((position.id, error));
+        }
+    })
+    .await?;
+    if matching_ids != reported_ids {
+        reported::write(file, &matching_ids)?;
     }
 
-    let mut new_ids = reported::update(file, &matching_ids)?;
-    let any_new = !new_ids.is_empty();
+    let Some((id, error)) = newest else {
+        return Ok(false);
+    };
+    let count = matching_ids.difference(&reported_ids).count();
+    let letters = counted(count, "dead letter is", "dead letters are");
+    let error = error.map_or_else(|| "no error".to_owned(), |error| short_headline(&error));
+    context
+        .console
+        .warn(&format!("{letters} new, such as {id}: {error}"));
 
-    for id in &shown_ids {
-        new_ids.remove(id);
-    }
-    if let Some(example) = new_ids.first() {
-        context.console.warn(&format!(
-            "new dead letters not shown: {}, such as {example}",
-            new_ids.len()
-        ));
-    }
-
-    Ok(any_new)
+    let news = StepNews {
+        count: count as u64,
+        ..StepNews::from_iter([format!("The newest is {id}: {}", normalize_error(&error))])
+    };
+    report_news(context, &news);
+    Ok(true)
 }
 
 struct DeadLetterListing {
@@ -167,8 +182,7 @@ struct DeadLetterListing {
     order: TimeOrder,
     /// The filter as command-line flags, for suggested commands.
     filter_flags: SuggestedFilter,
-    /// The dead letters that were shown, for `--fail-if-new`.
-    shown_ids: Vec<Uuid>,
+    shown_count: u64,
     shown_totals: DeadLetterTotals,
 }
 
@@ -178,7 +192,7 @@ impl DeadLetterListing {
             filter,
             order,
             filter_flags,
-            shown_ids: Vec::new(),
+            shown_count: 0,
             shown_totals: DeadLetterTotals::default(),
         }
     }
@@ -260,15 +274,16 @@ impl listing::PagedList for DeadLetterListing {
         capabilities.dead_letter_schema().to_owned()
     }
 
-    fn on_row_shown(&mut self, (position, row): &Self::Row) {
-        self.shown_ids.push(position.id);
+    fn on_row_shown(&mut self, (_, row): &Self::Row) {
+        self.shown_count += 1;
         if let Some(row) = row.as_read() {
             self.shown_totals.add(row.letter.state);
+            self.shown_totals.overdue += u64::from(row.letter.overdue_since.is_some());
         }
     }
 
     fn headline(&self) -> Option<String> {
-        let are_all_readable = self.shown_totals.total() == self.shown_ids.len() as u64;
+        let are_all_readable = self.shown_totals.total() == self.shown_count;
         are_all_readable.then(|| self.shown_totals.describe())
     }
 

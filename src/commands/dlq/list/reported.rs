@@ -17,17 +17,16 @@ use crate::output::terminal::AtomicFile;
 /// The size limit for the file. It guards against reading a large, unrelated file by mistake.
 const MAX_FILE_BYTES: usize = MAX_MESSAGE_BYTES;
 
-/// Replaces the ids in the file with `current_ids`, and returns those that were not in it before.
+/// Reads the ids that earlier runs have reported.
 ///
 /// A file that cannot be read or written is an error, because a dead letter might otherwise go
 /// unreported.
-pub fn update(path: &Path, current_ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    let reported_ids = read_ids(path).map_err(|cause| file_error("read", path, cause))?;
-    let current_ids: BTreeSet<Uuid> = current_ids.iter().copied().collect();
-    if current_ids != reported_ids {
-        write_ids(path, &current_ids).map_err(|cause| file_error("write", path, cause))?;
-    }
-    Ok(&current_ids - &reported_ids)
+pub fn read(path: &Path) -> Result<BTreeSet<Uuid>> {
+    read_ids(path).map_err(|cause| file_error("read", path, cause))
+}
+
+pub fn write(path: &Path, ids: &BTreeSet<Uuid>) -> Result<()> {
+    write_ids(path, ids).map_err(|cause| file_error("write", path, cause))
 }
 
 fn read_ids(path: &Path) -> io::Result<BTreeSet<Uuid>> {
@@ -67,6 +66,14 @@ fn file_error(verb: &str, path: &Path, cause: impl Into<anyhow::Error>) -> Error
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Replaces the ids in the file, and returns those that it didn't have.
+    fn update(path: &Path, current_ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
+        let reported_ids = read(path)?;
+        let current_ids = BTreeSet::from_iter(current_ids.iter().copied());
+        write(path, &current_ids)?;
+        Ok(&current_ids - &reported_ids)
+    }
 
     #[test]
     fn a_link_is_followed_and_a_pipe_is_refused() {

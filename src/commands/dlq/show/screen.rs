@@ -9,7 +9,7 @@ use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::base::text::counted;
 use crate::domain::campaign::HeldCohort;
-use crate::domain::dead_letter::NextRecovery;
+use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::envelope;
 use crate::domain::judgement::ErrorCause;
@@ -164,19 +164,7 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
             "It has probably run, but the service will retry it. Give it up to prevent that."
                 .to_owned()
         }
-        DeadLetterState::WillBeRetried(Some(Instant::Infinity)) => {
-            "It has retries left, but the service has not scheduled one.".to_owned()
-        }
-        DeadLetterState::WillBeRetried(at) => {
-            let when = format_scan_time(at, layout);
-            match next_step(letter.failure_reason, letter.recovery_attempts) {
-                PolicyStep::Recover { attempt, policy } => format!(
-                    "The service will retry it {when} (retry {attempt} of {}).",
-                    policy.max_attempts
-                ),
-                PolicyStep::End { .. } => format!("The service will retry it {when}."),
-            }
-        }
+        DeadLetterState::WillBeRetried(at) => describe_retry(letter, at, layout),
         DeadLetterState::HeldUntilDeploy if letter.is_released_by_deploy() => {
             "It is held until the next deploy.".to_owned()
         }
@@ -192,6 +180,10 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
         DeadLetterState::OnHold => "It is on hold. The service won't retry it.".to_owned(),
         DeadLetterState::Promoted => "It was promoted. The service won't retry it.".to_owned(),
         DeadLetterState::Replaced => describe_replacement(details),
+        DeadLetterState::GivenUp if letter.is_given_up_by_service() => {
+            "It was given up by the service's recovery policy, or through its HTTP route."
+                .to_owned()
+        }
         DeadLetterState::GivenUp => "It was given up.".to_owned(),
         DeadLetterState::Requeued if details.incarnation.never_ran() => {
             "The message never ran, because the service discarded this dead letter.".to_owned()
@@ -209,6 +201,24 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
             }
             None => "It was requeued.".to_owned(),
         },
+    }
+}
+
+fn describe_retry(letter: &DeadLetter, at: Option<Instant>, layout: &Layout) -> String {
+    if let Some(overdue) = letter.describe_overdue_retry(layout.now) {
+        return overdue;
+    }
+    if at == Some(Instant::Infinity) {
+        return "It has retries left, but the service has not scheduled one.".to_owned();
+    }
+
+    let when = format_scan_time(at, layout);
+    match next_step(letter.failure_reason, letter.recovery_attempts) {
+        PolicyStep::Recover { attempt, policy } => format!(
+            "The service will retry it {when} (retry {attempt} of {}).",
+            policy.max_attempts
+        ),
+        PolicyStep::End { .. } => format!("The service will retry it {when}."),
     }
 }
 

@@ -13,7 +13,6 @@ use crate::base::json_path::{WhereClause, format_path};
 use crate::base::text::counted;
 use crate::changes::engine::declined::HOLD_KEY;
 use crate::changes::verbs::replay::DEFAULT_MAX_INCARNATIONS;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::replay::late_types::MAY_ARRIVE_LATE;
 use crate::domain::rerun::MAX_INCARNATIONS;
 use crate::flags::filters::format_condition;
@@ -220,11 +219,7 @@ fn set_fields(object: &Value) -> impl Iterator<Item = (&str, &Value)> {
 
 /// Whether this is a limit that every operation records, and that nobody changed.
 fn is_default(key: &str, value: &Value) -> bool {
-    match key {
-        "max_attempts" => value.as_i64() == Some(DEFAULT_MAX_ATTEMPTS.into()),
-        "max_incarnations" => value.as_u64() == Some(DEFAULT_MAX_INCARNATIONS.into()),
-        _ => false,
-    }
+    key == "max_incarnations" && value.as_u64() == Some(DEFAULT_MAX_INCARNATIONS.into())
 }
 
 pub(super) fn format_pace_flag(key: &str, value: &Value) -> String {

@@ -18,7 +18,8 @@ use super::hidden;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::changes::check_exclusions_of_list;
-use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, time_until_dead_lettered};
+use crate::domain::attempt_limit::{AttemptLimit, PoisonThreshold, RetryEnd};
+use crate::domain::backoff::time_until_dead_lettered;
 use crate::domain::diagnosis::{BrokerOutage, UNSUPPORTED_SERVICE, diagnose_row};
 use crate::domain::filter::WorkFilter;
 use crate::domain::judgement::ErrorCause;
@@ -47,25 +48,20 @@ use crate::store::Store;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::streams::{self, delays};
 use crate::store::service::work_rows::poison::{self, CandidateKey, PoisonSelection};
-use crate::store::service::work_rows::{RowKey, pauses};
+use crate::store::service::work_rows::{RowKey, pauses, retry_ends};
 use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("min_attempts", |arg| arg.help(
     "Minimum number of attempts, or of failures for projections \
-     [default: 10, unless --attempts is set]"
+     [default: the profile's `max_attempts`, or 10]"
 )))]
 pub struct PoisonListArgs {
     /// Number of attempts after which the service dead-letters a row; used to calculate `dies_in`
-    #[arg(
-        long,
-        value_name = "N",
-        default_value_t = DEFAULT_MAX_ATTEMPTS,
-        value_parser = at_least(1_i32)
-    )]
-    max_attempts: i32,
-    /// List rows that repeatedly failed with the same error, instead of rows with 10 or more
-    /// attempts
+    /// [default: the profile's `max_attempts`, or 10]
+    #[arg(long, value_name = "N", value_parser = at_least(1_i32))]
+    max_attempts: Option<i32>,
+    /// List rows that repeatedly failed with the same error, instead of rows with many attempts
     #[arg(long, conflicts_with_all = ["min_attempts", "attempts", "never_attempted"])]
     by_signature: bool,
     /// List the rows that have failed at least once, which `poison histogram` counts
@@ -107,11 +103,14 @@ impl PoisonListArgs {
         } else if self.has_failed {
             filter.has_failed = true;
         } else if !filter.messages.has_attempt_conditions() {
+            let threshold = context.settings.max_attempts.value.poison_threshold(None);
             if is_filtered && context.console.layout().is_human_readable() {
-                hidden_note = hidden::describe_fewer_attempts(&mut context.store, &filter).await?;
+                let store = &mut context.store;
+                hidden_note = hidden::describe_fewer_attempts(store, &filter, threshold).await?;
             }
-            filter.messages.attempts.min = Some(DEFAULT_MAX_ATTEMPTS);
-            promote_flags = promote_flags.with(FilterFlag::MinAttempts, [DEFAULT_MAX_ATTEMPTS]);
+            filter.poison_threshold = Some(threshold);
+            filter.messages.attempts.min = threshold.as_flag();
+            promote_flags = promote_flags.with(FilterFlag::MinAttempts, threshold.as_flag());
         }
 
         // With a minimum of zero, the list has healthy messages too.
@@ -136,19 +135,21 @@ impl PoisonListArgs {
     }
 }
 
-/// Fetches the messages with the most attempts, of those that have at least `min_attempts`.
+/// Fetches the messages with the most attempts, of those that reach `threshold`.
 pub async fn fetch_candidates(
     store: &mut Store,
-    min_attempts: i32,
+    threshold: PoisonThreshold,
     limit: usize,
 ) -> Result<FirstLines<PoisonRow>> {
-    let mut filter = WorkFilter::default();
-    filter.messages.attempts.min = Some(min_attempts);
+    let filter = WorkFilter {
+        poison_threshold: Some(threshold),
+        ..WorkFilter::default()
+    };
 
     let mut list = PoisonListing {
         promote_flags: None,
         filter,
-        max_attempts: DEFAULT_MAX_ATTEMPTS,
+        max_attempts: None,
         by_signature: false,
         order: CandidateOrder::Attempts,
         hidden_note: None,
@@ -166,7 +167,7 @@ struct PoisonListing {
     /// The flags that make `promote` select the same messages, if it is safe to suggest that.
     promote_flags: Option<SuggestedFilter>,
     filter: WorkFilter,
-    max_attempts: i32,
+    max_attempts: Option<i32>,
     /// Lists only rows whose error repeats.
     by_signature: bool,
     order: CandidateOrder,
@@ -192,9 +193,11 @@ pub struct PoisonRow {
     /// Whether it is due, but no instance will claim or finish it.
     is_stuck: bool,
     is_paused: bool,
+    /// The time of the snapshot.
+    now: Instant,
     /// Whether it has no error, and its attempts are only leases that ran out during an outage.
     awaits_broker: bool,
-    has_attempts_left: bool,
+    retry_end: RetryEnd,
     pub dead_lettered_in: Option<Duration>,
     judged: RowJudgement,
     to_park: Option<HeadToPark>,
@@ -209,9 +212,8 @@ impl PoisonListing {
     ) -> Result<Vec<poison::PoisonCandidate>> {
         // Without a minimum of attempts every waiting row is a candidate, and most never failed. It
         // is then faster to filter by signature and verdict before paging.
-        let messages = &self.filter.messages;
-        let judged = messages.has_client_side_conditions()
-            && messages.attempts.min.is_none_or(|least| least == 0);
+        let judged = self.filter.messages.has_client_side_conditions()
+            && self.filter.min_attempts(WorkTable::Outbox) <= Some(0);
         let candidates = PoisonSelection {
             filter: &self.filter,
             judge_up_front: judged,
@@ -282,12 +284,18 @@ impl listing::PagedList for PoisonListing {
             paused,
             broker_outage,
         } = read_obstacles(tx, &rows).await?;
-        let has_dead_letters = tx.capabilities().has_dead_letters();
         self.has_paused |= !paused.is_empty();
-        self.is_unsupported |= !has_dead_letters;
+        self.is_unsupported |= !tx.capabilities().has_dead_letters();
         let readable: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
         if let Some(row) = readable.iter().find(|row| row.is_losing_messages(tx.now())) {
             self.broker_fault = row.broker_fault();
+        }
+        let mut retry_ends = retry_ends::fetch(tx, &readable).await?;
+        for table in WorkTable::ALL {
+            let limit = retry_ends.limits.of(table);
+            retry_ends
+                .limits
+                .set(table, limit.overridden_by(self.max_attempts));
         }
         let needs_verdicts = columns.needs(ColumnLookup::Verdict)
             || !messages.classes.is_empty()
@@ -311,17 +319,16 @@ impl listing::PagedList for PoisonListing {
                 self.broker_outage = broker_outage;
             }
 
-            // A service without dead letters retries indefinitely.
-            let can_be_dead_lettered =
-                has_dead_letters && !is_stuck && !is_paused && !awaits_broker;
+            let can_be_dead_lettered = !is_stuck && !is_paused && !awaits_broker;
             let candidate = row.map(|work| PoisonRow {
                 state: work.state(now),
                 is_stuck,
                 is_paused,
+                now,
                 awaits_broker,
-                has_attempts_left: !has_dead_letters || work.tries() < self.max_attempts,
+                retry_end: retry_ends.of(&work),
                 dead_lettered_in: if can_be_dead_lettered {
-                    time_to_dead_letter(&work, self.max_attempts, now)
+                    time_to_dead_letter(&work, retry_ends.of(&work).limit, now)
                 } else {
                     None
                 },
@@ -385,6 +392,7 @@ impl listing::PagedList for PoisonListing {
     fn notes(&self) -> Vec<String> {
         let mut notes = self.filter.messages.local_time_notes();
         notes.extend(self.hidden_note.clone());
+        notes.extend(self.shown.describe_open_end());
         if let Some(outage) = self.broker_outage {
             notes.push(format!(
                 "The unsent messages haven't failed. {}",
@@ -520,7 +528,7 @@ async fn read_obstacles(
 }
 
 /// Estimates the shortest time until the service dead-letters the row, if it keeps failing.
-fn time_to_dead_letter(row: &WorkRow, max_attempts: i32, now: Instant) -> Option<Duration> {
+fn time_to_dead_letter(row: &WorkRow, limit: AttemptLimit, now: Instant) -> Option<Duration> {
     // A row that was never tried may well succeed.
     if row.tries() == 0 {
         return None;
@@ -531,7 +539,7 @@ fn time_to_dead_letter(row: &WorkRow, max_attempts: i32, now: Instant) -> Option
             time_until_dead_lettered(
                 row.retry_counter(),
                 row.tries(),
-                max_attempts,
+                limit.max()?,
                 row.scheduled_for,
                 now,
             )
@@ -602,8 +610,8 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
         Column::new(
             "dies_in",
             "minimum time until the service dead-letters it and later messages run without it; \
-             null if it is parked, leased or coalescing, was never attempted, or will never be \
-             claimed",
+             null if it is parked, leased or coalescing, was never attempted, will never be \
+             claimed, or has no known limit",
         )
         .with_cell(|row| row.dead_lettered_in.into()),
         Column::new("signature", "the error signature")

@@ -5,7 +5,9 @@ use std::time::Duration;
 use super::PoisonRow;
 use crate::base::duration::format_coarse;
 use crate::base::ids::IdSpace;
+use crate::base::instant::Instant;
 use crate::base::text::counted;
+use crate::domain::attempt_limit::{AttemptLimit, RetryEnd};
 use crate::domain::work_row::WorkState;
 use crate::output::format::{Cell, Column, Field, InService, Tone};
 use crate::reporting::columns::{ERROR, MESSAGE};
@@ -61,12 +63,18 @@ pub(super) struct PoisonTotals {
     waits: Vec<Duration>,
     /// The shortest time until the service could dead-letter a message that has attempts left.
     earliest_if_failing: Option<Duration>,
+    /// Whether a message has failed more often than an assumed limit allows.
+    is_limit_in_doubt: bool,
     silent: u64,
+    /// The messages that no known limit will dead-letter.
+    without_limit: u64,
+    /// What ends their retries, for the one that is deleted first, and the time of its snapshot.
+    open_end: Option<(RetryEnd, Instant)>,
 }
 
 impl PoisonTotals {
     pub fn count(&self) -> u64 {
-        self.with_attempts_left + self.used_up
+        self.with_attempts_left + self.used_up + self.without_limit
     }
 
     /// Counts a row, which is `None` if it is unreadable.
@@ -82,12 +90,19 @@ impl PoisonTotals {
         }
 
         self.silent += u64::from(row.work.fails_silently());
-        if row.has_attempts_left {
+        let Some(max_attempts) = row.retry_end.limit.max() else {
+            self.without_limit += 1;
+            let ends = self.open_end.into_iter().chain([(row.retry_end, row.now)]);
+            self.open_end = ends.min_by_key(|(end, _)| end.deleted_at.unwrap_or(Instant::Infinity));
+            return;
+        };
+        if row.work.tries() < max_attempts {
             self.with_attempts_left += 1;
             let waits = [self.earliest_if_failing, row.dead_lettered_in];
             self.earliest_if_failing = waits.into_iter().flatten().min();
         } else {
             self.used_up += 1;
+            self.is_limit_in_doubt |= row.retry_end.limit.is_doubted_by(&row.work);
             self.waits.extend(row.dead_lettered_in);
         }
     }
@@ -117,6 +132,22 @@ impl PoisonTotals {
                 format!("If failures continue, dead-lettering could begin in {wait}.")
             }));
         }
+        if self.without_limit > 0 {
+            sentences.push(counted(
+                self.without_limit,
+                "message may be retried indefinitely.",
+                "messages may be retried indefinitely.",
+            ));
+            let subject = if self.count() == 1 {
+                "it"
+            } else {
+                "the oldest inbox message"
+            };
+            sentences.extend(
+                self.open_end
+                    .and_then(|(end, now)| end.describe_deletion(subject, now)),
+            );
+        }
         if self.silent > 0 {
             sentences.push(counted(
                 self.silent,
@@ -127,9 +158,17 @@ impl PoisonTotals {
         (!sentences.is_empty()).then(|| sentences.join(" "))
     }
 
+    /// Says why the end of some retries is unknown, if the rows contradict the profile.
+    pub fn describe_open_end(&self) -> Option<String> {
+        let (RetryEnd { limit, .. }, _) = self.open_end?;
+        limit
+            .describe_open_end()
+            .filter(|_| limit != AttemptLimit::Unlimited)
+    }
+
     /// Sums up a part of the list. It must not reassure, because the other rows may be worse off.
     pub fn describe_as_minimum(&self) -> Option<String> {
-        let minimum = match (self.used_up, self.with_attempts_left) {
+        let minimum = match (self.used_up, self.count()) {
             (0, 0) => return None,
             (0, count) => counted(count, "message matches", "messages match"),
             (count, _) => counted(
@@ -153,6 +192,13 @@ impl PoisonTotals {
         } else {
             format!("within {}", format_coarse(longest_wait))
         };
-        Some(format!("The service is due to dead-letter {which} {when}."))
+        let condition = if self.is_limit_in_doubt {
+            ", unless it allows more attempts"
+        } else {
+            ""
+        };
+        Some(format!(
+            "The service is due to dead-letter {which} {when}{condition}."
+        ))
     }
 }

@@ -253,7 +253,8 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
         .with_cell(|lane| lane.diagnosis.status.name().into()),
         Column::new(
             "cause",
-            "retry-scheduled, parked, at-most-once, live-lease, dead-lease-instance-gone, \
+            "retry-scheduled, retried-past-limit, parked, at-most-once, live-lease, \
+             dead-lease-instance-gone, \
              dead-lease-not-reclaimed, dead-lease-instance-alive, unclaimed-no-instance, \
              unclaimed-owned-by-another, unclaimed, instance-stopped, instance-not-claiming, \
              partition-map-invalid, never-event-body-missing, partition-without-owner, \

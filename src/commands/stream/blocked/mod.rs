@@ -405,7 +405,7 @@ impl BlockedLane {
                 stream_id,
                 since: lane.position.since,
                 followers: lane.follower_count,
-                label: WaitLabel::new(&facts, &cause, circumstances),
+                label: WaitLabel::new(&facts, &cause),
                 cause,
                 facts,
                 judgement: next_judgement(),

@@ -231,7 +231,9 @@ pub fn subject_entry(lane: &LaneDiagnosis, layout: &Layout) -> Option<Entry> {
                 _ => parked,
             }
         }
-        (None, WaitCause::RetryScheduled(_)) if row.status.is_failed() && row.tries() > 0 => {
+        (None, WaitCause::RetryScheduled(_) | WaitCause::RetriedPastLimit(_))
+            if row.status.is_failed() && row.tries() > 0 =>
+        {
             match row.tries() {
                 1 => format!("failed once, {label}"),
                 count => format!("failed {count} times, {label}"),
@@ -325,7 +327,7 @@ fn is_scheduled(cause: &WaitCause) -> bool {
 fn is_explained_by_entry(facts: &RowFacts, cause: &WaitCause) -> bool {
     match cause {
         WaitCause::Parked => facts.parked_by.is_some(),
-        WaitCause::RetryScheduled(_) => true,
+        WaitCause::RetryScheduled(_) | WaitCause::RetriedPastLimit(_) => true,
         _ => false,
     }
 }

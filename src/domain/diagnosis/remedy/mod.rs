@@ -8,7 +8,7 @@ use std::cmp::Reverse;
 use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::lane::LaneDiagnosis;
-use super::wording::{format_message_count, has_no_attempts_left, is_untried};
+use super::wording::{format_message_count, is_untried};
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::judgement::Verdict;
@@ -156,6 +156,8 @@ fn best_remedy(cause: &WaitCause, verdict: Option<Verdict>) -> &'static str {
         WaitCause::Obstructed(
             ClaimObstacle::EventMissing | ClaimObstacle::EventBodyMissing | ClaimObstacle::NoStream,
         ) => "promote",
+        // Another retry is on its way, so an operator can only fix the cause or move it aside.
+        WaitCause::RetriedPastLimit(_) => "promote",
         WaitCause::Parked
         | WaitCause::AtMostOnce { .. }
         | WaitCause::RetryScheduled(_)
@@ -292,9 +294,9 @@ impl RemedyInputs<'_> {
         }
     }
 
-    /// Whether the next claim dead-letters the row without running it, assuming the default cap.
+    /// Whether the next claim dead-letters the row without running it.
     fn is_out_of_attempts(&self) -> bool {
-        has_no_attempts_left(self.facts, self.circumstances)
+        self.facts.has_no_attempts_left()
     }
 
     fn keeps_failing(&self) -> bool {

@@ -49,7 +49,7 @@ impl RemedyInputs<'_> {
             WaitCause::RetryScheduled(at) if !self.facts.row.status.is_failed() => {
                 format!("it runs {}", at.relative_to(now))
             }
-            WaitCause::RetryScheduled(at) => {
+            WaitCause::RetryScheduled(at) | WaitCause::RetriedPastLimit(at) => {
                 format!("it is retried {}, and may fail again", at.relative_to(now))
             }
             WaitCause::FinishedButScheduled(Instant::Infinity)

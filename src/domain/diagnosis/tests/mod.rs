@@ -13,6 +13,7 @@ use uuid::Uuid;
 
 use super::*;
 use crate::base::instant::Instant;
+use crate::domain::attempt_limit::{AttemptLimit, RetryEnd};
 use crate::domain::judgement::{ErrorCause, ErrorClass, Verdict};
 use crate::domain::row_wait::{RecordedWait, RowWait};
 use crate::domain::status::MessageStatus;
@@ -62,6 +63,7 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
     let is_projection = table == WorkTable::Perspective;
     RowFacts {
         is_in_several_tables: false,
+        retry_end: RetryEnd::default(),
         row: WorkRow {
             table,
             message_id: id,

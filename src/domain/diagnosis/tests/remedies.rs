@@ -137,9 +137,13 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
         facts.row.attempts = 11;
     });
     let advice_for = |lacks_dead_letters| {
+        let mut head = head.clone();
+        if lacks_dead_letters {
+            head.retry_end.limit = AttemptLimit::Unlimited;
+        }
         let facts = lane_facts(
             Outbox,
-            vec![head.clone()],
+            vec![head],
             LaneCounts {
                 blockers: 1,
                 followers: Some(9),

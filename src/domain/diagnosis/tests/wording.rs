@@ -146,7 +146,10 @@ fn a_service_without_dead_letters_is_not_said_to_dead_letter() {
     };
 
     for facts in [row(Outbox, 0), scheduled(Outbox, 8, minutes_ahead(4))] {
-        let facts = modified(facts, |facts| facts.row.attempts = 11);
+        let facts = modified(facts, |facts| {
+            facts.row.attempts = 11;
+            facts.retry_end.limit = AttemptLimit::Unlimited;
+        });
         let facts = lane_facts(Outbox, vec![facts], waiting(1));
         let lane = diagnose(facts, &circumstances, None);
 

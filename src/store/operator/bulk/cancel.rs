@@ -69,7 +69,7 @@ async fn cancel_directly(
 }
 
 async fn cancel_as_requester(tx: &mut AuditedTx<'_>, attribution: &Attribution) -> Result<()> {
-    tx.fetch_xid().await?;
+    tx.has_audit_record = true;
     let cancel = statement(CANCEL_AS_REQUESTER)
         .param("operation", tx.operation_id())
         .param("attribution", Json(attribution.record.clone()));

@@ -467,7 +467,7 @@ pub(in crate::store) async fn append_audit(
     tx: &mut AuditedTx<'_>,
     attribution: &Attribution,
 ) -> Result<()> {
-    tx.fetch_xid().await?;
+    tx.has_audit_record = true;
     let append = statement(APPEND_AUDIT)
         .param("operation", tx.operation_id())
         .param("chunk", tx.chunk())

@@ -33,7 +33,7 @@ WITH held AS MATERIALIZED (
 ), holder AS MATERIALIZED (
     SELECT DISTINCT ON (h.pid)
            h.pid, h.kind, h.table_name, h.transaction_id, a.usename::text AS role,
-           nullif(a.application_name, '') AS application,
+           nullif(a.application_name, '') AS application, (a.wait_event = 'SyncRep') IS TRUE AS awaits_standby,
            (extract(epoch FROM clock_timestamp() - a.xact_start) * 1000)::bigint AS open_millis
     FROM held AS h
     JOIN pg_stat_activity AS a ON a.pid = h.pid

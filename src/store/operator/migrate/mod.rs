@@ -422,14 +422,14 @@ impl Store {
             schema,
             search_path,
         };
-        let xid = record_migration(&mut transaction, wanted, timeouts, spec, &result).await?;
+        record_migration(&mut transaction, wanted, timeouts, spec, &result).await?;
 
         progress.mark_committing();
         if let Err(error) = transaction.commit().await {
             let CommitFailure { error, in_doubt } = CommitFailure::new(error);
             if in_doubt {
                 let scope = CommitScope::Change;
-                return Err(self.explain_lost_commit(spec, scope, &error, &xid).await);
+                return Err(self.explain_lost_commit(spec, scope, &error).await);
             }
             return Err(error);
         }
@@ -456,6 +456,7 @@ async fn to_read_tx(
     timeouts: StoreTimeouts,
 ) -> Result<ReadTx<'_>> {
     let mut tx = ReadTx {
+        is_read_only: false,
         bounds: ScanBounds::default(),
         denied_objects: Default::default(),
         remembered: None,
@@ -473,14 +474,14 @@ async fn to_read_tx(
     Ok(tx)
 }
 
-/// Writes the operation and its audit record, and returns the transaction id.
+/// Writes the operation and its audit record.
 async fn record_migration(
     connection: &mut PgConnection,
     wanted: session::WantedService<'_>,
     timeouts: StoreTimeouts,
     spec: &OperationSpec,
     result: &OperationResult,
-) -> Result<String> {
+) -> Result<()> {
     // The migrations have changed the schemas, so their capabilities must be read again.
     let (now, _, capabilities) =
         session::probe_schema(Channel::unwatched(connection), "", PROBE, wanted).await?;
@@ -494,10 +495,7 @@ async fn record_migration(
     };
     operations::start(&mut tx, spec).await?;
     operations::settle(&mut tx, &result.outcomes, state, None).await?;
-
-    let xid = operations::fetch_transaction_id(&mut tx).await?;
-    operations::append_audit(&mut tx).await?;
-    Ok(xid)
+    operations::append_audit(&mut tx).await
 }
 
 /// Migrates the stand-alone schema and then ours. If the first is refused, neither changes.

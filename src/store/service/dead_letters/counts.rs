@@ -17,7 +17,8 @@ queries! {
     HISTOGRAM = [FILTERED_DEAD_LETTERS, include_str!("counts/histogram.sql")],
         needs: ["wh_dead_letters"];
     STATES = [FILTERED_DEAD_LETTERS, "
-        SELECT state_of(d) AS state, count(*) AS count FROM passing AS d GROUP BY 1"],
+        SELECT state_of(d) AS state, count(*) AS count, count(overdue_since(d)) AS overdue
+        FROM passing AS d GROUP BY 1"],
         needs: ["wh_dead_letters"];
 }
 
@@ -93,6 +94,7 @@ struct StateCount {
     #[sqlx(try_from = "String")]
     state: DeadLetterState,
     count: i64,
+    overdue: i64,
 }
 
 /// Counts the matching dead letters in each state. This reads the whole table.
@@ -108,8 +110,14 @@ pub async fn count_states(
     let counts: Vec<StateCount> = tx.fetch_all("count the dead letters", query).await?;
 
     let mut totals = DeadLetterTotals::default();
-    for StateCount { state, count } in counts {
+    for StateCount {
+        state,
+        count,
+        overdue,
+    } in counts
+    {
         totals.add_many(state, count.unsigned_abs());
+        totals.overdue += overdue.unsigned_abs();
     }
     Ok(totals)
 }

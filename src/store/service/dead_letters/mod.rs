@@ -43,6 +43,9 @@ use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{DecodedRow, ReadTx, UnreadableRow};
 use crate::store::postgres::statement::{Statement, statement};
 
+/// From how many rows a page, with its error texts, can take long on a slow link.
+const MANY_ROWS: i64 = 200;
+
 queries! {
     POSTPONEMENTS = ["
         SELECT d.dead_letter_id, found.is_top, to_jsonb(found)
@@ -113,6 +116,9 @@ pub async fn list(
     .param("limit", limit)
     .param("newest_first", order == TimeOrder::Newest)
     .param("by_id_alone", is_ordered_by_id);
+    if limit > MANY_ROWS {
+        tx.allow_slow_transfer();
+    }
     let rows: Vec<(ListedAt, _)> = tx
         .fetch_keyed("list the dead letters", ID_COLUMN, list)
         .await?;
@@ -534,6 +540,7 @@ impl FromRow<'_, PgRow> for DeadLetter {
             next_recovery: NextRecovery::from_name(row.try_get("next_recovery")?, next_recovery_at),
             is_detached: row.try_get("is_detached")?,
             replaced_by: row.try_get("replaced_by")?,
+            overdue_since: row.try_get("overdue_since")?,
             error_fingerprint: row.try_get("error_fingerprint")?,
         })
     }

@@ -39,6 +39,10 @@ struct TotalsBucket {
     source_table: Recorded<SourceTable>,
     hours_ago: Option<usize>,
     count: i64,
+    /// How many of them have been due for a retry for more than a day.
+    overdue: i64,
+    /// How many of them were given up in the last day without a disposition.
+    unexplained: i64,
     /// How many of them an ordinary deploy wouldn't retry.
     outlasts_deploy: i64,
     /// How many of those even an upgrade of the library wouldn't retry.
@@ -130,13 +134,11 @@ impl DeadLetterVitals {
         counts.into_values().collect()
     }
 
-    /// Counts by failure reason, largest first. Excludes dead letters that are recovered, given up
-    /// or back in their queues.
+    /// Counts by failure reason, largest first. Excludes the closed dead letters.
     pub fn unrecovered_by_reason(&self) -> Vec<(FailureReason, i64)> {
         let mut counts: BTreeMap<FailureReason, i64> = BTreeMap::new();
-        let statuses = unrecovered_statuses(self.rules);
         for bucket in &self.buckets {
-            if statuses.contains(&bucket.status) {
+            if !bucket.state.is_closed() {
                 *counts.entry(bucket.reason).or_default() += bucket.count;
             }
         }
@@ -150,6 +152,7 @@ impl DeadLetterVitals {
         let mut totals = DeadLetterTotals::default();
         for bucket in &self.buckets {
             totals.add_many(bucket.state, bucket.count.unsigned_abs());
+            totals.overdue += bucket.overdue.unsigned_abs();
         }
         totals
     }
@@ -162,6 +165,16 @@ impl DeadLetterVitals {
     /// Counts the undecided dead letters that the service will recover automatically.
     pub fn retried_automatically(&self) -> i64 {
         self.sum(TotalsBucket::will_be_retried)
+    }
+
+    /// Counts those of them that have been due for more than a day.
+    pub fn overdue_count(&self) -> i64 {
+        self.buckets.iter().map(|bucket| bucket.overdue).sum()
+    }
+
+    /// Counts the dead letters of the last day that were given up without a disposition.
+    pub fn unexplained_give_up_count(&self) -> i64 {
+        self.buckets.iter().map(|bucket| bucket.unexplained).sum()
     }
 
     /// Counts the dead letters that the service will recover automatically, and damage in doing so.
@@ -259,15 +272,6 @@ impl DeadLetterVitals {
     }
 }
 
-/// The statuses of dead letters that are not recovered, given up or back in their queues.
-pub fn unrecovered_statuses(rules: RecoveryRules) -> Vec<RecoveryStatus> {
-    let mut statuses = vec![RecoveryStatus::PENDING, RecoveryStatus::HELD];
-    if !rules.follows_message {
-        statuses.push(RecoveryStatus::RECOVERING);
-    }
-    statuses
-}
-
 impl FromRow<'_, PgRow> for TotalsBucket {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         let hours_ago: Option<i32> = row.try_get("hours_ago")?;
@@ -281,6 +285,8 @@ impl FromRow<'_, PgRow> for TotalsBucket {
             source_table: row.try_get("source_table")?,
             hours_ago: hours_ago.and_then(|ago| usize::try_from(ago).ok()),
             count: row.try_get("count")?,
+            overdue: row.try_get("overdue")?,
+            unexplained: row.try_get("unexplained")?,
             outlasts_deploy: row.try_get("outlasts_deploy")?,
             outlasts_upgrade: row.try_get("outlasts_upgrade")?,
             has_begun_receptors: row.try_get("has_begun_receptors")?,

@@ -18,6 +18,7 @@ use super::partial_reads::{self, TablePart};
 use crate::base::glob::Glob;
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
+use crate::domain::attempt_limit::PoisonThreshold;
 use crate::domain::exclusion::Exclusions;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::status::RecoveryStatus;
@@ -114,6 +115,10 @@ pub(super) fn bind_work_filter_with_cutoff(
         .param("handler_patterns", like_patterns(&filter.handlers))
         .param("failed_only", filter.failed_only)
         .param("has_failed", filter.has_failed)
+        .param(
+            "poison_tries",
+            filter.poison_threshold.map(PoisonThreshold::to_vec),
+        )
         .param("admitted_keys", admitted.work_row_keys());
     bind_exclusions(statement, &filter.messages.exclusions)
 }

@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::index_advice::{ExistingIndex, RECOMMENDED_INDEXES, RecommendedIndex};
+use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -16,9 +17,12 @@ queries! {
     SERVER = [include_str!("doctor/server.sql")];
     FUNCTIONS = [include_str!("doctor/functions.sql")];
     FUNCTION_OWNER = [include_str!("doctor/function_owner.sql")];
+    PUBLICATIONS = [include_str!("doctor/publications.sql")];
     INDEXES = [include_str!("doctor/indexes.sql")];
     UNSTORED_EVENTS = [include_str!("doctor/unstored_events.sql")],
         needs: ["wh_dead_letters", "wh_message_associations"];
+    DEAD_LETTER_ATTEMPTS = [include_str!("doctor/dead_letter_attempts.sql")],
+        needs: ["wh_dead_letters"];
 
     // Dead letters that are in the service's schema and in public (facts §0, migration 105).
     TWIN_DEAD_LETTERS = ["
@@ -81,6 +85,22 @@ pub struct ServerInfo {
 pub async fn fetch_server_info(tx: &mut ReadTx<'_>) -> Result<ServerInfo> {
     tx.fetch_one("read the server settings", statement(SERVER))
         .await
+}
+
+/// The limit of attempts that a table's latest dead letters show, if that is quickly found.
+pub async fn find_applied_limit(tx: &mut ReadTx<'_>, table: WorkTable) -> Result<Option<i32>> {
+    let query = statement(DEAD_LETTER_ATTEMPTS).param("source_table", table.wh_name());
+    let rows: Option<Vec<(Option<i32>,)>> = tx
+        .fetch_if_quick("read the attempts of dead letters", query)
+        .await?;
+    Ok(rows.and_then(|rows| rows.first()?.0))
+}
+
+/// Finds the publications that make PostgreSQL refuse changes to the service's tables, each with
+/// such a table.
+pub async fn find_blocking_publications(tx: &mut ReadTx<'_>) -> Result<Vec<(String, String)>> {
+    let query = statement(PUBLICATIONS).param("service", tx.service());
+    tx.fetch_all("read the publications", query).await
 }
 
 /// A function of the service with the arguments of each overload.

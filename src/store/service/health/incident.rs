@@ -37,12 +37,17 @@ struct IncidentPeriodRow {
     count: i64,
     #[sqlx(default)]
     recovered: i64,
+    #[sqlx(default)]
+    superseded: i64,
 }
 
 /// Dead letter counts by the period in which they were dead-lettered.
 pub struct DeadLetterSeries {
     pub recovered: PeriodCounts,
+    /// One for each message that was not recovered.
     pub not_recovered: PeriodCounts,
+    /// The earlier dead letters of those messages.
+    pub superseded: PeriodCounts,
 }
 
 /// A tenant, or one customer of a tenant, with its dead letters.
@@ -82,7 +87,10 @@ pub async fn count_dead_letters(
 
     Ok(DeadLetterSeries {
         recovered: to_period_counts(window, &rows, |row| row.recovered),
-        not_recovered: to_period_counts(window, &rows, |row| row.count - row.recovered),
+        not_recovered: to_period_counts(window, &rows, |row| {
+            row.count - row.recovered - row.superseded
+        }),
+        superseded: to_period_counts(window, &rows, |row| row.superseded),
     })
 }
 

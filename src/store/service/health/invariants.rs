@@ -9,7 +9,6 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::invariant::{
     self, BuiltInInvariant, Invariant, Violation, merge_by_key, violations_from_rows,
 };
@@ -60,8 +59,8 @@ queries! {
                jsonb_build_object('table', w.name, 'stream_id', w.stream_id,
                                   'attempts', w.attempts) AS details
         FROM work AS w
-        WHERE w.processed_at IS NULL AND w.attempts > $max_attempts AND NOT has_failed(w)
-          AND w.error IS NULL
+        WHERE w.processed_at IS NULL AND NOT has_failed(w) AND w.error IS NULL
+          AND w.attempts > value_for_table($max_attempts, wh_table_name(w.name))
         LIMIT $limit"];
 
     DELETION = [include_str!("invariants/deletion.sql")];
@@ -223,9 +222,10 @@ async fn scan_built_in(tx: &mut ReadTx<'_>, built_in: BuiltInInvariant) -> Resul
         }
         BuiltInInvariant::TwoUnrecoveredIncarnations => scan(tx, limited(TWO_INCARNATIONS)).await,
         BuiltInInvariant::PastCapWithoutError => {
+            let threshold = tx.capabilities().attempt_limits().poison_threshold(None);
             scan(
                 tx,
-                limited(PAST_CAP).param("max_attempts", DEFAULT_MAX_ATTEMPTS),
+                limited(PAST_CAP).param("max_attempts", threshold.to_vec()),
             )
             .await
         }

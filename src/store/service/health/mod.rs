@@ -64,7 +64,6 @@ pub fn symptoms_query(
     topic: HealthTopic,
     extent: CheckupExtent,
 ) -> Option<Statement> {
-    let can_check = |tables: &[&str]| tables.iter().all(|table| tx.can_check(table));
     let (stream, limit) = match extent {
         CheckupExtent::Quick => (None, Some(QUICK_SEARCH_ROWS)),
         CheckupExtent::Whole => (None, None),
@@ -76,28 +75,37 @@ pub fn symptoms_query(
             .param("max_rows", limit)
     };
 
-    match topic {
+    let query = match topic {
         // The partition map is read with the circumstances, because it also explains single rows.
-        HealthTopic::PartitionMap => None,
-        HealthTopic::Roles => {
-            let is_available = tx.can_call(ROLE_IS_HELD)
-                && can_check(&["wh_role_assignments", "wh_instance_evictions"]);
-            is_available.then(|| statement(ROLES))
-        }
-        HealthTopic::Schedules => {
-            can_check(&["wh_schedules"]).then(|| statement(SCHEDULES).param("stream", stream))
-        }
-        HealthTopic::EventBodies => {
-            can_check(&["wh_event_body", "wh_event_store", "wh_perspective_events"])
-                .then(|| bind_extent(EVENT_BODIES))
-        }
-        HealthTopic::Rewinds => {
-            can_check(&["wh_perspective_cursors"]).then(|| bind_extent(REWINDS))
-        }
-        HealthTopic::Maintenance => {
-            can_check(&["wh_settings", "wh_message_deduplication"]).then(|| statement(MAINTENANCE))
-        }
+        HealthTopic::PartitionMap => return None,
+        HealthTopic::Roles if !tx.can_call(ROLE_IS_HELD) => return None,
+        HealthTopic::Roles => statement(ROLES),
+        HealthTopic::Schedules => statement(SCHEDULES).param("stream", stream),
+        HealthTopic::EventBodies => bind_extent(EVENT_BODIES),
+        HealthTopic::Rewinds => bind_extent(REWINDS),
+        HealthTopic::Maintenance => statement(MAINTENANCE),
+    };
+    let can_check = tables_of(topic).iter().all(|table| tx.can_check(table));
+    can_check.then_some(query)
+}
+
+fn tables_of(topic: HealthTopic) -> &'static [&'static str] {
+    match topic {
+        HealthTopic::PartitionMap => &["wh_published_partition_assignment", "wh_settings"],
+        HealthTopic::Roles => &["wh_role_assignments", "wh_instance_evictions"],
+        HealthTopic::Schedules => &["wh_schedules"],
+        HealthTopic::EventBodies => &["wh_event_body", "wh_event_store", "wh_perspective_events"],
+        HealthTopic::Rewinds => &["wh_perspective_cursors"],
+        HealthTopic::Maintenance => &["wh_settings", "wh_message_deduplication"],
     }
+}
+
+/// Finds a table that this role may not read, if the service has all that the topic needs.
+pub fn find_unreadable_table(tx: &ReadTx<'_>, topic: HealthTopic) -> Option<&'static str> {
+    let schema = tx.capabilities();
+    let mut tables = tables_of(topic).iter().copied();
+    let is_supported = tables.clone().all(|table| schema.has_table(table));
+    tables.find(|table| is_supported && !schema.can_read(table))
 }
 
 /// The queries behind [`run_checkup`], for prefetching.

@@ -22,6 +22,7 @@ use super::health::instances;
 use super::work_rows;
 use super::work_rows::waits::WaitRecords;
 use crate::base::ids::parse_uuid;
+use crate::domain::attempt_limit::RetryEnds;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::trace::{MessageTrace, TracedCursor, TracedSchedule};
 use crate::domain::work_row::WorkRow;
@@ -82,6 +83,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         message_id: id,
         work_rows: Vec::new(),
         waits: BTreeMap::new(),
+        retry_ends: RetryEnds::default(),
         dead_letters: Vec::new(),
         event: None,
         deduplication: None,
@@ -251,6 +253,7 @@ async fn find_projection_ids(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Resul
 async fn load_waits(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
     let rows = Vec::from_iter(&trace.work_rows);
     let records = WaitRecords::fetch(tx, &rows, !trace.operations.is_empty()).await?;
+    trace.retry_ends = work_rows::retry_ends::fetch(tx, &rows).await?;
     for row in rows {
         let wait = records.wait_of(row, tx.now());
         trace.waits.insert((row.table, row.message_id), wait);

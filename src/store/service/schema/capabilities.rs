@@ -4,6 +4,8 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
+use crate::domain::attempt_limit::{AttemptLimit, AttemptLimits};
+use crate::domain::backoff::RetryCounter;
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
@@ -123,6 +125,25 @@ impl Capabilities {
     pub fn has_function(&self, name: &str) -> bool {
         assert_probed(name);
         self.tables.contains_key(&format!("{name}()"))
+    }
+
+    /// The limits of attempts, unless the rows disprove them. A service without dead letters has none.
+    pub fn attempt_limits(&self) -> AttemptLimits {
+        if self.has_dead_letters() {
+            self.configured_limits
+        } else {
+            AttemptLimits::uniform(AttemptLimit::Unlimited)
+        }
+    }
+
+    /// The highest count with which the service is expected to put a row into a back-off.
+    pub(in crate::store) fn last_expected_try(&self, table: WorkTable) -> i64 {
+        let counts_failures = self.has_column("wh_perspective_events", "failures");
+        let counter = match table {
+            WorkTable::Perspective if counts_failures => RetryCounter::Failures,
+            _ => RetryCounter::Attempts,
+        };
+        self.attempt_limits().of(table).last_expected_try(counter)
     }
 
     /// Whether the inbox keeps its work state in wh_inbox_state (facts §0, era D).

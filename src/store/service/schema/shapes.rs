@@ -232,7 +232,8 @@ const NO_SCHEDULE_CHANGES: &str = "
            NULL::text AS kind, NULL::timestamptz AS until, NULL::int AS attempts,
            NULL::timestamptz AS scheduled_before, NULL::bigint AS recency,
            NULL::boolean AS is_standing, NULL::timestamptz AS application_schedule,
-           NULL::timestamptz AS manual_schedule, NULL::int AS item_ordinal
+           NULL::timestamptz AS manual_schedule, NULL::int AS item_ordinal,
+           NULL::int AS tries_in_back_off
     WHERE false";
 const NO_LETTER_DECISIONS: &str = "
     SELECT NULL::uuid AS dead_letter_id, NULL::int AS position, NULL::text AS actor,

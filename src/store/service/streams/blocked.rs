@@ -23,7 +23,7 @@ use crate::store::postgres::prefetch::OPTIONAL_QUERY_TIMEOUT;
 use crate::store::postgres::read::{DecodedRow, ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::partial_reads::{self, TablePart};
-use crate::store::service::work_rows::RowKey;
+use crate::store::service::work_rows::{RowKey, retry_ends};
 
 const PAGE: &str = include_str!("blocked/page.sql");
 
@@ -228,6 +228,7 @@ pub async fn find_blocked(
             after,
             circumstances,
             limit,
+            last_try: tx.capabilities().last_expected_try(table),
             cut: match table {
                 WorkTable::Outbox => partial_reads::scan_cutoff(tx, TablePart::Scheduled),
                 WorkTable::Inbox | WorkTable::Perspective => None,
@@ -365,6 +366,7 @@ struct TableSearch<'s> {
     after: Option<(&'s LanePosition, bool)>,
     circumstances: &'s ServiceCircumstances,
     limit: i64,
+    last_try: i64,
     cut: Option<ScanCutoff>,
 }
 
@@ -467,6 +469,7 @@ impl TableSearch<'_> {
                 self.after.is_some_and(|(_, included)| included),
             )
             .param("streams", self.filter.streams.clone())
+            .param("last_try", self.last_try)
             .param("is_thorough", mode == SearchMode::Thorough)
             .with_scan_cutoff(self.cut);
 
@@ -528,6 +531,9 @@ async fn fetch_heads(
         for table in WorkTable::ALL {
             if count_outbox || table != WorkTable::Outbox {
                 queries.extend(followers_query(table, &positions));
+            }
+            if positions.iter().any(|it| it.table == table.wh_name()) {
+                queries.extend(retry_ends::limit_query(tx, table));
             }
         }
         tx.prefetch("read the blocked streams", queries).await;

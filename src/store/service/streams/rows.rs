@@ -7,6 +7,7 @@ use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
 use super::delays;
+use crate::domain::attempt_limit::RetryEnd;
 use crate::domain::diagnosis::{EventState, ProjectionCursorState, RowFacts, StreamOwner};
 use crate::domain::row_wait::RowWait;
 use crate::domain::tables::WorkTable;
@@ -15,7 +16,7 @@ use crate::error::Result;
 use crate::store::postgres::read::{DecodedRow, ReadTx, decode_ids, decode_keyed};
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::work_rows::waits::WaitRecords;
-use crate::store::service::work_rows::{RowKey, parks};
+use crate::store::service::work_rows::{RowKey, parks, retry_ends};
 
 queries! {
     ROWS_OUTBOX = [include_str!("rows/rows_outbox.sql")];
@@ -64,6 +65,7 @@ pub async fn fetch_rows_with_context(
 
     let readable = Vec::from_iter(rows.iter().filter_map(|(_, it)| Some(&it.as_read()?.row)));
     let records = WaitRecords::fetch(tx, &readable, !changed.is_empty()).await?;
+    let retry_ends = retry_ends::fetch(tx, &readable).await?;
 
     let in_several_tables: Vec<Uuid> = decode_ids(ERROR_CONTEXT, &in_several_tables)?;
     for (_, row) in &mut rows {
@@ -72,6 +74,7 @@ pub async fn fetch_rows_with_context(
         };
         facts.is_in_several_tables = in_several_tables.contains(&facts.row.message_id);
 
+        facts.retry_end = retry_ends.of(&facts.row);
         facts.wait = records.wait_of(&facts.row, tx.now());
         if let Some(change) = records.last_schedule(&facts.row) {
             if change.is_in_effect(&facts.row) {
@@ -169,6 +172,7 @@ impl FromRow<'_, PgRow> for RowFacts {
             is_passed: row.try_get("is_passed")?,
             occurrence: None,
             wait: RowWait::default(),
+            retry_end: RetryEnd::default(),
             parked_by: None,
             earlier_parks: Vec::new(),
             lost_park: None,

@@ -5,6 +5,7 @@ use uuid::Uuid;
 use super::overview::{WorkCountsByTable, for_table};
 use super::waits::WaitRecords;
 use super::{by_id_query, parks};
+use crate::domain::attempt_limit::PoisonThreshold;
 use crate::domain::diagnosis::FailingStreams;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -24,18 +25,17 @@ const ERROR_CONTEXT: &str = "look for messages that keep failing";
 /// How many streams of each table are examined.
 const MAX_STREAMS: u16 = 100;
 
-/// Leaves out the poison candidates, which have at least `min_attempts`. It sends no statement
-/// unless the counts show repeated failures.
+/// Leaves out the poison candidates. It sends no statement unless the counts show repeated failures.
 pub async fn find(
     tx: &mut ReadTx<'_>,
     counts: &WorkCountsByTable,
-    min_attempts: i32,
+    threshold: PoisonThreshold,
 ) -> Result<Option<FailingStreams>> {
     let mut ids = Vec::new();
     let mut is_sample = false;
     for (&table, _) in counts.iter().filter(|(_, counts)| counts.failing > 0) {
         let query = for_table(tx, table, [IN_OUTBOX, IN_INBOX, IN_PERSPECTIVE])
-            .param("poison_tries", min_attempts)
+            .param("poison_tries", threshold.of(table))
             .param("max_streams", i32::from(MAX_STREAMS));
         let found: Vec<Uuid> = tx.fetch_ids(ERROR_CONTEXT, query).await?;
         is_sample |= found.len() == usize::from(MAX_STREAMS);

@@ -9,6 +9,7 @@ pub mod overview;
 pub mod parks;
 pub mod pauses;
 pub mod poison;
+pub mod retry_ends;
 pub mod waits;
 
 use std::collections::BTreeSet;

@@ -6,6 +6,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::domain::attempt_limit::PoisonThreshold;
 use crate::domain::row_wait::is_late;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
@@ -131,12 +132,14 @@ pub fn tables_with_hidden_rows(counts: &WorkCountsByTable) -> Vec<WorkTable> {
         .collect()
 }
 
-/// Counts the unprocessed rows of each work table. Rows with at least `min_attempts` count as
-/// poison candidates.
-pub async fn count_by_state(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<WorkCountsByTable> {
+/// Counts the unprocessed rows of each work table.
+pub async fn count_by_state(
+    tx: &mut ReadTx<'_>,
+    threshold: PoisonThreshold,
+) -> Result<WorkCountsByTable> {
     const ERROR_CONTEXT: &str = "count the work rows";
     let [counts @ .., returns] = tx
-        .batch(ERROR_CONTEXT, count_queries(tx, min_attempts))
+        .batch(ERROR_CONTEXT, count_queries(tx, threshold))
         .await?;
 
     let mut states = WorkCountsByTable::new();
@@ -218,10 +221,10 @@ impl RecentReturns {
 }
 
 /// The queries behind [`count_by_state`], for batching.
-pub fn count_queries(tx: &ReadTx<'_>, min_attempts: i32) -> [Statement; 4] {
+pub fn count_queries(tx: &ReadTx<'_>, threshold: PoisonThreshold) -> [Statement; 4] {
     let [outbox, inbox, perspective] = WorkTable::ALL.map(|table| {
         for_table(tx, table, [COUNT_OUTBOX, COUNT_INBOX, COUNT_PERSPECTIVE])
-            .param("poison_tries", min_attempts)
+            .param("poison_tries", threshold.of(table))
     });
     [outbox, inbox, perspective, RecentReturns::query(tx)]
 }

@@ -116,7 +116,7 @@ async fn narrow_for_list(
     filter: &WorkFilter,
     order: CandidateOrder,
 ) -> Option<ScanCutoff> {
-    let min_attempts = filter.messages.attempts.min;
+    let min_attempts = filter.min_attempts(WorkTable::Outbox);
     let is_indexed = min_attempts.is_some_and(|attempts| attempts > INDEXED_ABOVE);
     if is_indexed && !filter.messages.has_client_side_conditions() {
         return None;

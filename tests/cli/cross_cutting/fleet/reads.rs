@@ -4,10 +4,13 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{Shop, TIMEOUT, column};
+use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
+use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
+use crate::support::services::{BILLING, add_billing_service};
 
 #[suite::test]
 async fn a_list_has_one_order_and_one_cursor_even_if_rows_tie() {
@@ -326,5 +329,29 @@ async fn each_verdict_of_a_report_names_its_profile() {
     for profile in ["(orders): ", "(payments): "] {
         let verdict = output.stdout.lines().rfind(|line| line.contains(profile));
         screens.add_part(&output, "verdict", verdict.unwrap());
+    }
+}
+
+#[suite::test(era(B))]
+async fn a_table_that_two_services_share_counts_once(db: TestDatabase) {
+    add_billing_service(&db).await;
+    for _ in 0..3 {
+        db.insert(DeadLetter::outbox().needs_decision()).await;
+    }
+    let url = db.url();
+    let config = format!(
+        "profile.orders = {{ url = '{url}', schema = '{SCHEMA}' }}
+         profile.billing = {{ url = '{url}', schema = '{BILLING}' }}
+         fleet.shop.profiles = ['orders', 'billing']"
+    );
+    let report = |line: &str| {
+        let program = Whizbang::without_database().config(&config);
+        let program = program.args(line.split(' ')).args(["--fleet", "shop"]);
+        program.json_output().run().json()
+    };
+
+    assert_eq!(report("dlq groups")["summary"]["total"], 3);
+    for (line, count) in [("dlq list", 3), ("dlq histogram", 1)] {
+        assert_eq!(report(line)["data"].as_array().unwrap().len(), count);
     }
 }

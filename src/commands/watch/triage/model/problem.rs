@@ -150,9 +150,13 @@ pub fn list_problems(sample: &Sample) -> Vec<Problem> {
     let results = &vitals.check_results;
 
     let failing = attention::list_items(results).into_iter();
-    let failing = failing.map(|item| item.result);
+    // Invariants without a result have a problem of their own.
+    let unchecked = vitals.invariant_gaps.describe_unchecked_configured();
+    let failing = failing.map(|item| item.result).filter(|result| {
+        let text = result.advice.as_ref().map(|advice| &advice.text);
+        unchecked.is_none() || text != unchecked.as_ref()
+    });
     let unknown = attention::unknown_results(results).filter(|result| {
-        // Invariants without a result have a problem of their own.
         let is_about_gaps = result.name == CheckName::Invariants && result.error_status.is_none();
         result.advice.is_none() && !is_about_gaps
     });
@@ -306,12 +310,16 @@ fn service_notes(vitals: &ServiceVitals) -> impl Iterator<Item = Problem> {
 }
 
 fn unchecked_invariants(vitals: &ServiceVitals) -> Option<Problem> {
-    let mut gaps = attention::find_invariant_gaps(vitals)
-        .describe()
-        .into_iter();
+    let known = attention::find_invariant_gaps(vitals);
+    let configured = known.describe_unchecked_configured();
+    let standing = match configured {
+        Some(_) => ProblemStanding::Warning,
+        None => ProblemStanding::Unknown,
+    };
+    let mut gaps = configured.into_iter().chain(known.describe());
     let problem = Problem::new(
         ProblemId::UncheckedInvariants,
-        ProblemStanding::Unknown,
+        standing,
         "Invariants",
         &gaps.next()?,
     );

@@ -12,6 +12,7 @@ use crate::commands::watch::triage::model::item::{
     GroupId, Item, ItemList, ListSource, ListedGroup, ListedLetter, ListedSaga, QueuedMessage,
 };
 use crate::commands::{dlq, finding, poison, stream};
+use crate::domain::attempt_limit::PoisonThreshold;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
@@ -40,7 +41,7 @@ const MAX_MEMBERS: usize = 500;
 pub async fn fetch(
     context: &mut Context<'_>,
     source: ListSource,
-    min_attempts: i32,
+    threshold: PoisonThreshold,
 ) -> Result<ItemList> {
     match source {
         ListSource::FailedCompensations | ListSource::StuckSagas | ListSource::LibrarySagas => {
@@ -48,7 +49,7 @@ pub async fn fetch(
         }
         ListSource::StuckStreams => stream_heads(context, StreamKind::Stuck).await,
         ListSource::WaitingStreams => stream_heads(context, StreamKind::Resuming).await,
-        ListSource::FailingMessages => failing_messages(context, min_attempts).await,
+        ListSource::FailingMessages => failing_messages(context, threshold).await,
         ListSource::AutomaticRetries => automatic_retries(context).await,
         ListSource::ErrorGroups(letters) => error_groups(context, letters).await,
         ListSource::Findings => {
@@ -101,9 +102,12 @@ async fn stream_heads(context: &mut Context<'_>, kind: StreamKind) -> Result<Ite
     }))
 }
 
-async fn failing_messages(context: &mut Context<'_>, min_attempts: i32) -> Result<ItemList> {
+async fn failing_messages(
+    context: &mut Context<'_>,
+    threshold: PoisonThreshold,
+) -> Result<ItemList> {
     let store = &mut context.store;
-    let candidates = poison::list::fetch_candidates(store, min_attempts, MAX_ITEMS).await?;
+    let candidates = poison::list::fetch_candidates(store, threshold, MAX_ITEMS).await?;
 
     let ids = candidates.lines.iter().map(|it| it.work.message_id);
     let spared = find_spared(context, ids).await?;

@@ -135,7 +135,7 @@ impl TriageReader<'_> {
                 ReadResult::Sample(sample.map_err(|error| error.message_with_causes()))
             }
             ReadTask::List(source) => {
-                let list = lists::fetch(context, source, self.options.min_attempts).await;
+                let list = lists::fetch(context, source, self.options.poison_threshold).await;
                 ReadResult::List(source, list.map_err(|error| error.message_with_causes()))
             }
             ReadTask::Facts(selection) => {

@@ -200,6 +200,7 @@ fn member(number: u128, message_type: &str, error: Option<&str>) -> ListedLetter
         next_recovery: NextRecovery::HeldUntilCampaign,
         is_detached: false,
         replaced_by: None,
+        overdue_since: None,
         error_fingerprint: None,
     };
 

@@ -10,6 +10,7 @@ SELECT state_of(d) AS state, is_undecided(d) AS is_undecided, could_run_again(d)
        ) AS outlasts_deploy,
        count(*) FILTER (WHERE sweep_keeps_held() OR NOT has_retries_left(d)) AS outlasts_upgrade,
        count(*) FILTER (WHERE CASE WHEN has_status(d, 'pending') THEN has_begun_receptors(d) END) > 0 AS has_begun_receptors,
+       count(overdue_since(d)) AS overdue, count(*) FILTER (WHERE is_unexplained_give_up(d)) AS unexplained,
        count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
 FROM dead_letters_part AS d
 CROSS JOIN LATERAL (

@@ -2,7 +2,7 @@
 -- the same customer id.
 , pairs AS (
     SELECT d.scope ->> 't' AS tenant, d.scope ->> 'c' AS customer, count(*) AS count,
-           count(*) FILTER (WHERE NOT was_recovered(d)) AS not_recovered
+           count(*) FILTER (WHERE NOT was_recovered(d) AND NOT is_superseded(d, $until)) AS not_recovered
     FROM scoped AS d
     WHERE d.dead_lettered_at >= $since AND d.dead_lettered_at < $until
     GROUP BY 1, 2

@@ -9,7 +9,7 @@ WITH messages AS (
                ELSE m.body END #>> ($currency_path::text[])[2:] AS currency,
            bool_and(was_recovered(d)) OVER (PARTITION BY d.source_id) AS recovered
     FROM wh_dead_letters AS d, LATERAL (SELECT d.envelope -> 'event_data' AS body) AS m
-    WHERE d.dead_lettered_at >= $since AND d.dead_lettered_at < $until
+    WHERE d.dead_lettered_at >= $since AND d.dead_lettered_at < $until AND NOT is_superseded(d, $until)
     ORDER BY d.source_id, d.dead_lettered_at DESC, d.dead_letter_id DESC
 ), amounts AS MATERIALIZED (
     SELECT CASE WHEN length(m.amount) <= 40 AND m.amount ~ '^[-+]?[0-9]+([.][0-9]+)?$' THEN m.amount::numeric END AS amount,

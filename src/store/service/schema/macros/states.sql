@@ -37,6 +37,27 @@ awaits_service($letter) :=
     has_status($letter, 'pending') AND $letter.recovered_at IS NULL AND NOT has_operator_decision($letter)
     AND $letter.source_table = ANY (source_tables());
 
+-- Since when the service's retry has been due, if that is more than a day, or else null (facts §22.2). A change of ours can
+-- make it due without a new time, so the day counts from that too.
+overdue_since($letter) :=
+    CASE WHEN has_status($letter, 'pending') AND retry_due_at($letter) < now() - interval '1 day' THEN
+        CASE WHEN awaits_service($letter) AND has_retries_left($letter)
+              AND (last_change_note_time($letter) COLLATE "C"
+                   > to_char((now() - interval '1 day') AT TIME ZONE 'UTC', note_time_format())) IS NOT TRUE
+             THEN retry_due_at($letter)
+        END
+    END;
+
+retry_due_at($letter) := greatest($letter.next_recovery_at, $letter.dead_lettered_at, $letter.last_recovery_at);
+
+last_change_note_time($letter) :=
+    left(substring($letter.operator_notes COLLATE "default" FROM '^(?:.*\n)?(' || note_start() || ')(?!note: )'), 20);
+
+-- Whether it was given up in the last day without a disposition. The service's policy and its HTTP route leave such a row.
+is_unexplained_give_up($letter) :=
+    has_status($letter, 'given-up') AND NOT has_operator_decision($letter) AND $letter.recovered_at IS NULL
+    AND $letter.dead_lettered_at > now() - interval '1 day';
+
 -- Four conditions say that something is left to do. They differ in which dead letters they include:
 --
 --                       on hold   back in its queue   given up   replaced
@@ -143,13 +164,30 @@ was_sent_by_service($letter) :=
 -- Whether the message was requeued from this dead letter, which has been closed since.
 was_closed_by_recovery($letter) := is_recovered($letter) AND NOT was_closed_without_running($letter);
 
--- Whether the message was recovered from this dead letter, or from those that replaced it.
+-- Whether the message was recovered from this dead letter, or from those that replaced it. An edited message counts as
+-- its copy does.
 was_recovered($letter) :=
-    CASE WHEN is_replaced($letter) THEN (
+    CASE WHEN has_stand_in($letter) THEN (
         SELECT true FROM stored_or_purged_letters AS newer
-        WHERE newer.source_table = $letter.source_table AND newer.source_id = $letter.source_id
-          AND NOT is_recovered(newer) AND NOT is_replaced(newer)
+        WHERE is_of_stand_in(newer, $letter) AND NOT is_recovered(newer) AND NOT has_stand_in(newer)
         LIMIT 1
     ) IS NULL
     ELSE was_closed_by_recovery($letter)
     END;
+
+-- Whether a dead letter from before `$until` stands for its message, so that counting both would count the message twice.
+is_superseded($letter, $until) :=
+    CASE WHEN has_stand_in($letter) THEN (
+        SELECT true FROM wh_dead_letters AS newer
+        WHERE is_of_stand_in(newer, $letter) AND newer.dead_letter_id <> $letter.dead_letter_id
+          AND newer.dead_lettered_at >= $letter.dead_lettered_at AND newer.dead_lettered_at < $until
+          AND (newer.dead_lettered_at > $letter.dead_lettered_at OR NOT has_stand_in(newer))
+        LIMIT 1
+    ) END IS NOT NULL;
+
+-- Whether its message has gone on without it: to a newer dead letter, or as an edited copy.
+has_stand_in($letter) := is_replaced($letter) OR edited_copy_of($letter) IS NOT NULL;
+
+is_of_stand_in($newer, $letter) :=
+    $newer.source_table = ANY (CASE WHEN edited_copy_of($letter) IS NULL THEN ARRAY[$letter.source_table::text] ELSE source_tables() END)
+    AND $newer.source_id = coalesce(edited_copy_of($letter), $letter.source_id);

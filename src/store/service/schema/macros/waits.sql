@@ -12,6 +12,19 @@ wait_kind_of($row) :=
 
 is_backing_off($row) := has_failed($row) AND has_retry_wait($row);
 
+-- Whether the service has put a row into a back-off after more tries than expected, so that it may never stop. A time
+-- that an operator has set proves nothing. Only the few rows that pass the other conditions are looked up.
+is_retried_past_limit($row, $message_id, $tries, $last_try) :=
+    $tries > $last_try::bigint AND CASE WHEN is_backing_off($row) THEN NOT EXISTS (
+        SELECT FROM readable_items AS item
+        WHERE item.message_id = $message_id AND item.result = 'done' AND keeps_schedule($row.scheduled_for, wait_end_of(item))
+        OFFSET 0
+    ) ELSE false END;
+
+-- Picks a table's value from an array in the order of `WorkTable::ALL`.
+value_for_table($values, $table_name) :=
+    ($values::int[])[array_position(ARRAY['wh_outbox', 'wh_inbox', 'wh_perspective_events'], $table_name::text)];
+
 -- Whether a row has failed repeatedly, and the service seems to be retrying it. Rust decides since when.
 may_keep_failing($row) :=
     has_failed($row) AND $row.tries >= repeated_failure()

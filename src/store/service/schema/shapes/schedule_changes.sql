@@ -32,7 +32,13 @@ SELECT i.message_id, o.service, place.source_table, o.operation_id, i.ordinal AS
              AND was.scheduled_for > o.started_at + max_retry_wait()
              AND keeps_schedule(was.scheduled_for, lead(schedule_after(i)) OVER newest_first) IS NOT TRUE
             THEN nullif(was.scheduled_for, 'infinity')
-       END AS manual_schedule
+       END AS manual_schedule,
+       -- The row's tries, if this change has replaced a back-off that the service had set.
+       CASE WHEN has_failed(was) AND NOT has_aside_mark(was)
+             AND was.scheduled_for BETWEEN o.started_at AND o.started_at + max_retry_wait()
+             AND keeps_schedule(was.scheduled_for, lead(schedule_after(i)) OVER newest_first) IS NOT TRUE
+            THEN (i.before ->> CASE i.source_table WHEN 'perspective' THEN 'failures' ELSE 'attempts' END)::int
+       END AS tries_in_back_off
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
 CROSS JOIN LATERAL (

@@ -14,6 +14,11 @@ WITH suspect (stream_id, message_id, received_at, blocks, stalled) AS (
     WHERE ($is_thorough OR $has_schedule_index) AND s.processed_at IS NULL
       AND s.scheduled_for > now() AND NOT is_parked(s) AND s.is_unstored
     UNION ALL
+    -- The service may never stop retrying the row.
+    SELECT s.stream_id, s.message_id, s.received_at, s.is_unstored, true
+    FROM inbox_states AS s
+    WHERE s.processed_at IS NULL AND is_retried_past_limit(s, s.message_id, s.attempts, $last_try)
+    UNION ALL
     -- An instance that owns streams claims no row without one. If only one of the live instances owns any, this
     -- affects the partitions of the others. With more, it affects all.
     SELECT s.stream_id, s.message_id, s.received_at, false, true

@@ -6,7 +6,8 @@
 -- other of its stream waits has been left behind, and takes precedence as the head.
 WITH suspect AS NOT MATERIALIZED (
     SELECT w.stream_id, w.message_id, w.created_at, w.emission_position, is_postponed(w) AS is_postponed,
-           is_parked(w) IS TRUE OR is_set_aside(w) AND NOT is_in_wave(w) AS needs_release,
+           is_parked(w) IS TRUE OR is_set_aside(w) AND NOT is_in_wave(w)
+               OR is_retried_past_limit(w, w.message_id, w.attempts, $last_try) AS is_endless,
            w.coalesce_group IS NOT NULL AS is_grouped,
            $is_thorough AND is_overdue_for_grouping(w) AS is_overdue,
            is_set_aside(w) AND NOT is_in_wave(w) AND (
@@ -30,9 +31,9 @@ WITH suspect AS NOT MATERIALIZED (
 ), head AS NOT MATERIALIZED (
     SELECT 'wh_outbox' AS source_table, w.stream_id, '' COLLATE "C" AS perspective_name, w.message_id,
            w.created_at AS since, w.is_in_lane AND w.is_postponed AS blocks,
-           NOT w.is_postponed OR w.needs_release AND NOT w.is_grouped AS stalled, true AS counts_for_stream
+           NOT w.is_postponed OR w.is_endless AND NOT w.is_grouped AS stalled, true AS counts_for_stream
     FROM waiting AS w
-    WHERE w.is_in_lane OR NOT w.is_grouped AND (w.needs_release OR NOT w.is_postponed)
+    WHERE w.is_in_lane OR NOT w.is_grouped AND (w.is_endless OR NOT w.is_postponed)
 ), overdue_for_grouping AS (
     SELECT count(*) AS grouped, (array_agg(w.message_id ORDER BY outbox_order_columns(w)))[1] AS first_grouped
     FROM waiting AS w

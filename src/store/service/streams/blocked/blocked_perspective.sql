@@ -5,7 +5,7 @@
 -- working on block a lane, it is left out unless $include_working is set.
 WITH item AS NOT MATERIALIZED (
     SELECT w.stream_id, w.perspective_name::text COLLATE "C" AS perspective_name, w.event_work_id, w.event_id,
-           w.created_at, w.scheduled_for, w.instance_id, w.lease_expiry, w.attempts,
+           w.created_at, w.scheduled_for, w.instance_id, w.lease_expiry, w.attempts, w.tries, w.status,
            w.processed_at IS NULL AS is_waiting, is_postponed(w) AS is_postponed, has_timed_lease(w) AS is_leased,
            -- No instance claims an item that has neither a partition nor a stream with an owner.
            w.processed_at IS NULL AND $has_partitions AND w.partition_number IS NULL AND NOT EXISTS (
@@ -27,8 +27,11 @@ WITH item AS NOT MATERIALIZED (
     -- The item's own columns show the problem.
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at,
            i.is_postponed OR i.is_leased AS blocks,
-           CASE WHEN i.is_postponed THEN is_parked(i) OR is_set_aside(i) ELSE i.is_unassigned OR NOT i.is_leased END
-               AS stalled,
+           CASE WHEN i.is_postponed
+                THEN is_parked(i) OR is_set_aside(i)
+                     OR i.is_waiting AND is_retried_past_limit(i, i.event_work_id, i.tries, $last_try)
+                ELSE i.is_unassigned OR NOT i.is_leased
+           END AS stalled,
            NOT i.is_postponed AND i.is_leased AND NOT i.is_unassigned AND i.instance_id = ANY ($healthy_instances)
                AS is_being_worked_on,
            -- As in blocked_outbox.sql.

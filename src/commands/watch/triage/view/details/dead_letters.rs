@@ -36,9 +36,9 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
         DeadLetterState::WillBeRetried(Some(at)) if at > layout.now => {
             format!("The service will retry it {}.", layout.format_due(at))
         }
-        DeadLetterState::WillBeRetried(_) => {
-            format!("The service will retry it {AT_NEXT_SCAN}.")
-        }
+        DeadLetterState::WillBeRetried(_) => letter
+            .describe_overdue_retry(layout.now)
+            .unwrap_or_else(|| format!("The service will retry it {AT_NEXT_SCAN}.")),
         DeadLetterState::HeldUntilDeploy => "It is held until the next deploy.".to_owned(),
         DeadLetterState::OnHold => "It is on hold.".to_owned(),
         DeadLetterState::Promoted => "It was promoted.".to_owned(),
