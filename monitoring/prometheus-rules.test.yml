@@ -37,7 +37,7 @@ tests:
           - exp_labels: {severity: warning, database: shop, schema: orders}
             exp_annotations:
               summary: 'Stuck streams in orders on shop: 3'
-              description: whizbang stream blocked --stalled --schema orders
+              description: whizbang stream blocked --stuck --schema orders
       - eval_time: 50m
         alertname: WhizbangDeadLettersUndecided
         exp_alerts:
@@ -232,7 +232,7 @@ tests:
           - exp_labels: {severity: warning, profile: prod, database: shop, schema: orders, service: node-exporter}
             exp_annotations:
               summary: 'Stuck streams in orders on shop: 2'
-              description: whizbang stream blocked --stalled --schema orders --profile prod
+              description: whizbang stream blocked --stuck --schema orders --profile prod
 
   - name: an outage in which publishing fails
     interval: 1m

@@ -14,7 +14,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Stuck streams in {{ $labels.schema }} on {{ $labels.database }}: {{ printf "%.0f" $value }}'
-          description: whizbang stream blocked --stalled --schema {{ $labels.schema }}{{ with $labels.profile }} --profile {{ . }}{{ end }}
+          description: whizbang stream blocked --stuck --schema {{ $labels.schema }}{{ with $labels.profile }} --profile {{ . }}{{ end }}
 
       - alert: WhizbangDeadLettersUndecided
         expr: |

@@ -2,7 +2,7 @@
 -- without what differs, and three frames of the application.
 WITH error AS (
     SELECT d.*, (regexp_match(d.text, '^(?:.*(?: — last error: |, last error: ))?(?:Lifecycle stage \w+ failed: )?(.*)$'))[1] AS last_error
-    FROM (SELECT *, left(error_text, 4000) AS text FROM wh_dead_letters) AS d
+    FROM (SELECT *, left(error_text, 4000) AS text FROM wh_dead_letters WHERE recovery_status NOT IN (3, 4)) AS d
 ), part AS (
     SELECT e.*, regexp_replace(e.innermost, '\n\s+at .*$', '') AS message,
            ARRAY(

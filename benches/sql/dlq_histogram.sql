@@ -6,4 +6,4 @@ SELECT failure_reason, count(*),
              AND recovered_at IS NULL AND operator_disposition < 2
        ),
        min(dead_lettered_at), max(dead_lettered_at)
-FROM wh_dead_letters GROUP BY 1 ORDER BY 2 DESC
+FROM wh_dead_letters WHERE recovery_status NOT IN (3, 4) GROUP BY 1 ORDER BY 2 DESC

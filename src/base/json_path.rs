@@ -86,9 +86,9 @@ impl WhereClause {
             return None;
         }
         Some(
-            "no message has these values. --tenant and --where are case-sensitive. A --where \
-             condition looks like `scope.user=ada` or `payload.OrderNumber=4711`, whose key is \
-             spelled like the C# property",
+            "--tenant and --where are case-sensitive. A --where condition looks like \
+             `scope.user=ada` or `payload.OrderNumber=4711`, whose key is spelled like the C# \
+             property",
         )
     }
 }

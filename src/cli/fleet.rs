@@ -108,7 +108,7 @@ fn preview_change(
             words.insert(undo_index + 1, id.to_string());
         }
 
-        let matched = previewed.ready + previewed.skipped;
+        let matched = previewed.ready + previewed.skipped + previewed.unknown;
         if matched > MAX_UNATTENDED_ITEMS && !has_limit {
             let end_of_flags = words.iter().position(|word| word == "--");
             words.insert(

@@ -385,12 +385,12 @@ struct ClapDispatch;
 
 impl CommandDispatch for ClapDispatch {
     fn parse(argv: &[String], now: Instant) -> Result<Invocation> {
-        let command = ParsedCommand::from_argv(argv)?;
+        let command = ParsedCommand::from_request(argv)?;
         Ok(command.invocation.with_absolute_times(now))
     }
 
     async fn run(invocation: &Invocation, context: &mut Context<'_>) -> Result<Conclusion> {
-        ParsedCommand::from_argv(&invocation.to_argv())?
+        ParsedCommand::from_request(&invocation.to_argv())?
             .run(context)
             .await
     }

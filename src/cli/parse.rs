@@ -9,6 +9,7 @@ use crate::cli::{help, missing_flags};
 use crate::commands::overview::OverviewArgs;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{ExitStatus, Result};
+use crate::flags::filters::refuse_recorded_statuses;
 use crate::flags::global::GlobalArgs;
 use crate::invocation::{CommandId, Flag, Invocation};
 use crate::reporting::partial_reads;
@@ -23,12 +24,30 @@ pub(super) struct ParsedCommand {
     pub invocation: Invocation,
 }
 
+/// Where a command line comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Source {
+    User,
+    /// A request in the database, which may be older than this version.
+    StoredRequest,
+}
+
 /// Parses a command line that begins with the program's name.
 pub(super) fn parse_command_line(
     argv: &[impl Into<OsString> + Clone],
 ) -> std::result::Result<(GlobalArgs, ParsedCommand), clap::Error> {
+    parse(argv, Source::User)
+}
+
+fn parse(
+    argv: &[impl Into<OsString> + Clone],
+    source: Source,
+) -> std::result::Result<(GlobalArgs, ParsedCommand), clap::Error> {
     let mut program = Cli::command();
     let (invocation, mut matches) = Invocation::parse(&mut program, argv.iter().cloned())?;
+    if source == Source::User {
+        refuse_recorded_statuses(&matches)?;
+    }
     let cli =
         Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))?;
 
@@ -41,7 +60,16 @@ pub(super) fn parse_command_line(
 impl ParsedCommand {
     /// Parses a command to run within this one. Its global flags are ignored.
     pub fn from_argv(argv: &[impl Into<OsString> + Clone]) -> Result<Self> {
-        match parse_command_line(argv) {
+        Self::from_source(argv, Source::User)
+    }
+
+    /// Like [`from_argv`](Self::from_argv), for the words of a request.
+    pub fn from_request(argv: &[String]) -> Result<Self> {
+        Self::from_source(argv, Source::StoredRequest)
+    }
+
+    fn from_source(argv: &[impl Into<OsString> + Clone], source: Source) -> Result<Self> {
+        match parse(argv, source) {
             Ok((_globals, command)) => Ok(command),
             Err(error) => Err(help::explain(&Cli::full_command(), &error)),
         }

@@ -116,10 +116,10 @@ fn warn_about_retries(
 
     let advice = match filter {
         Some(filter) if is_sample || letters.len() > MAX_SUGGESTED_IDS => {
-            let tables = BTreeSet::from_iter(letters.values().map(|table| table.name()));
+            let tables = BTreeSet::from_iter(letters.values().map(|table| table.queue_name()));
             let filter = filter
                 .with(FilterFlag::Table, tables)
-                .with(FilterFlag::Status, [StatusFilter::WillBeRetried]);
+                .with(FilterFlag::Status, [StatusFilter::WILL_BE_RETRIED]);
             // Until the replay, this filter also matches those that are in order.
             let hold = command!("dlq hold{filter}");
             format!("To prevent that, run {hold} after the replay.")

@@ -514,19 +514,20 @@ pub struct ItemTally {
 
 impl ItemTally {
     pub fn from_outcomes(outcomes: &[ItemOutcome]) -> Self {
-        let count = |result| {
-            outcomes
-                .iter()
-                .filter(|outcome| outcome.result == result)
-                .count() as u64
-        };
-
-        Self {
-            done: count(ItemResult::Done),
-            skipped: count(ItemResult::Skipped),
-            failed: count(ItemResult::Failed),
-            pending: count(ItemResult::Pending),
+        let mut tally = Self::default();
+        for outcome in outcomes {
+            tally.add(outcome.result);
         }
+        tally
+    }
+
+    pub fn add(&mut self, result: ItemResult) {
+        *match result {
+            ItemResult::Done => &mut self.done,
+            ItemResult::Skipped => &mut self.skipped,
+            ItemResult::Failed => &mut self.failed,
+            ItemResult::Pending => &mut self.pending,
+        } += 1;
     }
 
     /// The total number of items.

@@ -10,4 +10,4 @@ pub const PROMOTE_DAMAGED: &str = "promote --where envelope_type=recovered";
 /// The second step. It includes the earlier dead letters of the same streams, which the promoted
 /// messages would otherwise overtake or wait for.
 pub const REPLAY_DAMAGED: &str =
-    "replay --table outbox --status undecided --status on-hold --since 1d";
+    "replay --table outbox --status undecided,on-hold,promoted --since 1d";

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::dead_letter_state::DeadLetterState;
+use super::dead_letter_status::DeadLetterStatus;
 use super::failure_reason::FailureReason;
 use super::status::{Disposition, RecoveryStatus};
 use super::tables::{SourceTable, WorkTable};
@@ -58,7 +58,7 @@ pub struct DeadLetter {
     /// The generation of the service when the message was dead-lettered.
     pub generation: String,
     pub disposition: Disposition,
-    pub state: DeadLetterState,
+    pub status: DeadLetterStatus,
     pub next_recovery: NextRecovery,
     /// The service has requeued the message, and then held this dead letter, so that nothing will
     /// close it (facts §16.2).
@@ -146,7 +146,7 @@ impl DeadLetter {
 
     /// Whether it was given up without a disposition, as the service does (facts §22.2).
     pub fn is_given_up_by_service(&self) -> bool {
-        self.state == DeadLetterState::GivenUp
+        self.status == DeadLetterStatus::GivenUp
             && self.disposition != Disposition::MARK_PERMANENTLY_FAILED
             && self.disposition != Disposition::HOLD_INDEFINITELY
     }
@@ -193,8 +193,8 @@ impl NextRecovery {
         }
     }
 
-    /// The name used in machine-readable output.
-    pub fn name(self) -> &'static str {
+    /// The name that the SQL queries use.
+    fn name(self) -> &'static str {
         match self {
             Self::Service(_) => "service",
             Self::Held => "held",
@@ -205,17 +205,6 @@ impl NextRecovery {
             Self::GivenUp => "given-up",
             Self::Done => "done",
             Self::Unknown => "unknown",
-        }
-    }
-
-    /// The name used in human-readable output.
-    pub fn label(self) -> &'static str {
-        match self {
-            Self::HeldUntilDeploy => "held until deploy",
-            Self::HeldUntilCampaign => "held until campaign",
-            Self::GivenUp => "given up",
-            Self::InQueue => "in its queue",
-            other => other.name(),
         }
     }
 }

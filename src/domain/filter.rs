@@ -176,6 +176,15 @@ pub struct DeadLetterFilter {
 }
 
 impl DeadLetterFilter {
+    /// Selects the open dead letters, unless it names a status.
+    #[must_use]
+    pub fn open_by_default(mut self) -> Self {
+        if self.statuses.is_empty() {
+            self.statuses = vec![StatusFilter::Open];
+        }
+        self
+    }
+
     /// Whether there is a condition that the database can check.
     pub fn has_sql_conditions(&self) -> bool {
         !self.tables.is_empty()

@@ -16,8 +16,6 @@ pub struct HistogramGroup {
     pub count: i64,
     /// How many of the dead letters wait for an operator's decision.
     pub needs_decision: Option<i64>,
-    /// How many are held until a deploy. The documented count of decisions includes them.
-    pub held_until_deploy: i64,
     pub oldest: Option<Instant>,
     pub newest: Option<Instant>,
 }
@@ -62,7 +60,6 @@ impl HistogramBuilder {
             (Some(so_far), Some(added)) => Some(so_far + added),
             _ => None,
         };
-        existing.held_until_deploy += group.held_until_deploy;
         existing.oldest = [existing.oldest, group.oldest].into_iter().flatten().min();
         existing.newest = existing.newest.max(group.newest);
         existing.example = existing.example.take().or(group.example);

@@ -17,7 +17,7 @@ pub mod consent;
 pub mod correlation;
 pub mod damage;
 pub mod dead_letter;
-pub mod dead_letter_state;
+pub mod dead_letter_status;
 pub mod diagnosis;
 pub mod effect;
 pub mod envelope;

@@ -70,16 +70,6 @@ pub struct UnknownName {
     names: Vec<&'static str>,
 }
 
-impl UnknownName {
-    /// Lists these names as the allowed ones instead.
-    pub(super) fn with_names(self, names: impl Iterator<Item = &'static str>) -> Self {
-        Self {
-            names: names.collect(),
-            ..self
-        }
-    }
-}
-
 /// Implements the conversions for a newtype over a named integer. `$names` is its [`CodeNames`].
 macro_rules! numbered {
     ($type:ident, $names:expr) => {

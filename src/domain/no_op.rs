@@ -60,21 +60,23 @@ impl NoOp {
     /// Whether `--status` explicitly selects dead letters in this state. They are then kept, so
     /// that each one is either changed or refused with a reason.
     pub fn is_selected_by(self, statuses: &[StatusFilter]) -> bool {
-        let has_any = |wanted: &[_]| wanted.iter().any(|status| statuses.contains(status));
+        let has = |status| statuses.contains(&status);
+        let has_stored = |stored| {
+            statuses
+                .iter()
+                .any(|it| it.recovery_status() == Some(stored))
+        };
 
         match self {
-            Self::Recovered => has_any(&[
-                StatusFilter::Stored(RecoveryStatus::RECOVERED),
-                StatusFilter::Requeued,
-            ]),
-            Self::GivenUp | Self::GivenUpByService => statuses
-                .iter()
-                .any(|status| status.stored_status() == Some(RecoveryStatus::GIVEN_UP)),
-            Self::Requeued => has_any(&[
-                StatusFilter::Stored(RecoveryStatus::RECOVERING),
-                StatusFilter::Detached,
-                StatusFilter::Requeued,
-            ]),
+            Self::Recovered => has(StatusFilter::REQUEUED) || has_stored(RecoveryStatus::RECOVERED),
+            Self::GivenUp | Self::GivenUpByService => {
+                has(StatusFilter::GIVEN_UP) || has_stored(RecoveryStatus::GIVEN_UP)
+            }
+            Self::Requeued => {
+                has(StatusFilter::REQUEUED)
+                    || has(StatusFilter::Detached)
+                    || has_stored(RecoveryStatus::RECOVERING)
+            }
             _ => false,
         }
     }

@@ -231,8 +231,9 @@ impl PostponementKind {
     pub fn selecting_flag(self) -> &'static str {
         match self {
             Self::Promoted => "--status promoted",
-            Self::HeldUntilDeploy => "--status held-until-deploy",
-            Self::Held | Self::Imported | Self::Reserved => "--status on-hold",
+            Self::Held | Self::HeldUntilDeploy | Self::Imported | Self::Reserved => {
+                "--status on-hold"
+            }
             _ => INCLUDE_POSTPONED,
         }
     }

@@ -5,6 +5,7 @@ use uuid::Uuid;
 
 use super::consent::ConfirmedPreview;
 use super::saga::repair::RepairPreview;
+use super::status_filter::{RecordedStatus, StatusFilter};
 use crate::invocation::catalog::CommandEffect;
 use crate::invocation::suggest::ConnectionFlags;
 use crate::invocation::{CommandId, Flag, Invocation};
@@ -70,9 +71,32 @@ pub struct RunnerSubmission {
     pub actor: Option<String>,
     /// Whether that is the name of their login. Versions before 0.7 don't say.
     pub has_default_actor: bool,
+    /// Whether `--status on-hold` means that status. Otherwise it leaves out the holds until a
+    /// deploy, and includes promotions.
+    pub has_exact_statuses: bool,
     /// The preview that the requester confirmed, or `None` if there was no prompt.
     pub confirmed: Option<ConfirmedPreview>,
     pub presentation: ReplyPresentation,
+}
+
+impl RunnerSubmission {
+    /// The words that select today what the requester meant.
+    pub fn current_words(&self) -> Vec<String> {
+        let translate = |word: &String| {
+            let status = word
+                .strip_prefix("--status=")
+                .and_then(|it| it.parse().ok());
+            if status == Some(StatusFilter::ON_HOLD) && !self.has_exact_statuses {
+                format!(
+                    "--status={}",
+                    StatusFilter::Recorded(RecordedStatus::HeldIndefinitely)
+                )
+            } else {
+                word.clone()
+            }
+        };
+        self.words.iter().map(translate).collect()
+    }
 }
 
 /// How to format the result for the requester.

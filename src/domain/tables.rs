@@ -20,7 +20,10 @@ pub enum WorkTable {
     #[value(alias = "wh_inbox")]
     Inbox,
     /// Events to apply to projections.
-    #[value(aliases = ["wh_perspective_events", "perspective-events", "perspectives", "projection"])]
+    #[value(
+        name = "projection",
+        aliases = ["perspective", "wh_perspective_events", "perspective-events", "perspectives"]
+    )]
     Perspective,
 }
 
@@ -28,7 +31,7 @@ impl WorkTable {
     /// All work tables, in the service's lock order (facts §5).
     pub const ALL: [Self; 3] = [Self::Outbox, Self::Inbox, Self::Perspective];
 
-    /// The short name, as in JSON and flags: `outbox`.
+    /// The short name, as in JSON: `outbox`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Outbox => "outbox",
@@ -74,7 +77,10 @@ pub enum SourceTable {
     #[value(alias = "wh_inbox")]
     Inbox,
     /// A projection item.
-    #[value(aliases = ["wh_perspective_events", "perspective-events", "perspectives", "projection"])]
+    #[value(
+        name = "projection",
+        aliases = ["perspective", "wh_perspective_events", "perspective-events", "perspectives"]
+    )]
     Perspective,
     /// The broker's own dead-letter queue.
     Broker,
@@ -83,7 +89,15 @@ pub enum SourceTable {
 impl SourceTable {
     pub const ALL: [Self; 4] = [Self::Outbox, Self::Inbox, Self::Perspective, Self::Broker];
 
-    /// The short name, as in JSON and flags.
+    /// The name for people.
+    pub const fn queue_name(self) -> &'static str {
+        match self.work_table() {
+            Some(table) => table.queue_name(),
+            None => self.name(),
+        }
+    }
+
+    /// The short name, as in JSON.
     pub const fn name(self) -> &'static str {
         match self.work_table() {
             Some(table) => table.name(),
@@ -210,6 +224,7 @@ mod tests {
     fn flags_json_and_display_use_one_name() {
         for table in SourceTable::ALL {
             assert_eq!(SourceTable::from_str(table.name(), false), Ok(table));
+            assert_eq!(SourceTable::from_str(table.queue_name(), false), Ok(table));
             assert_eq!(SourceTable::from_str(table.wh_name(), false), Ok(table));
             assert_eq!(
                 serde_json::to_string(&table).unwrap(),

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use clap::Args;
+use clap::error::ErrorKind;
+use clap::{ArgMatches, Args};
 use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
@@ -348,15 +349,15 @@ pub struct DeadLetterFilterArgs {
     pub tables: Vec<SourceTable>,
     #[command(flatten)]
     pub messages: MessageFilterArgs,
-    /// Status: needs-decision, will-be-retried, undecided (either of those), on-hold, promoted,
-    /// requeued, replaced, given-up or closed
+    /// needs-decision, will-be-retried, on-hold, promoted, requeued or given-up; or undecided (the
+    /// first two), open (the first four, which lists have by default) or closed
     ///
-    /// needs-decision includes both to-decide and held-until-deploy. There are also held-by-operator,
-    /// detached (which counts as undecided), sent-damaged, and the service's own pending,
-    /// recovering, held and recovered.
+    /// Separate several with commas. There are also two diagnoses: detached, for those that the
+    /// service has requeued without closing them, and sent-damaged.
     #[arg(
         long = "status",
         value_name = "STATUS",
+        value_delimiter = ',',
         value_parser = NamedValueParser::<StatusFilter>::new(StatusFilter::names()),
         hide_possible_values = true
     )]
@@ -364,6 +365,26 @@ pub struct DeadLetterFilterArgs {
     /// Generation that the dead letter records; by default, the library's version
     #[arg(long = "generation", value_name = "TAG")]
     generations: Vec<String>,
+}
+
+/// Refuses the values of `--status` that only stored requests may have.
+pub fn refuse_recorded_statuses(matches: &ArgMatches) -> std::result::Result<(), clap::Error> {
+    if let Some((_, matches)) = matches.subcommand() {
+        return refuse_recorded_statuses(matches);
+    }
+    let Ok(Some(statuses)) = matches.try_get_many::<StatusFilter>("statuses") else {
+        return Ok(());
+    };
+
+    let words = matches.get_raw("statuses").into_iter().flatten();
+    for (status, word) in statuses.zip(words) {
+        if let StatusFilter::Recorded(recorded) = status {
+            let (word, advice) = (word.display(), recorded.advise());
+            let message = format!("--status cannot be '{word}': {advice}");
+            return Err(clap::Error::raw(ErrorKind::ValueValidation, message));
+        }
+    }
+    Ok(())
 }
 
 /// The name of the flag that gives a recorded condition.
@@ -402,7 +423,7 @@ impl DeadLetterFilterArgs {
 
     /// The filter for a suggested command on the same dead letters.
     pub fn to_suggestion(&self) -> SuggestedFilter {
-        let tables = self.tables.iter().map(|table| table.name());
+        let tables = self.tables.iter().map(|table| table.queue_name());
         SuggestedFilter::new(self.conditions_by_flag()).led_by(FilterFlag::Table, tables)
     }
 
@@ -455,7 +476,7 @@ pub struct WorkFilterArgs {
 impl WorkFilterArgs {
     /// The filter for a suggested command on the same rows.
     pub fn to_suggestion(&self) -> SuggestedFilter {
-        let tables = self.tables.iter().map(|table| table.name());
+        let tables = self.tables.iter().map(|table| table.queue_name());
         SuggestedFilter::new(self.conditions_by_flag()).led_by(FilterFlag::Table, tables)
     }
 

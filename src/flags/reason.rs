@@ -22,7 +22,7 @@ pub struct ChangeArgs {
     /// Skip the confirmation prompt
     #[arg(long, short_alias = 'y')]
     pub yes: bool,
-    /// Do nothing unless N items match, with or without the ignored ones
+    /// Do nothing unless N items match, as a dry run counts them
     #[arg(long, value_name = "N")]
     pub expect: Option<u64>,
     /// Skip the approval in an emergency (recorded permanently in the audit log)

@@ -101,7 +101,7 @@ mod tests {
 
     #[test]
     fn setting_a_flag_never_widens_the_filter() {
-        let typed = [("signature", "s"), ("status", "held"), ("type", "A")];
+        let typed = [("signature", "s"), ("status", "on-hold"), ("type", "A")];
         let filter = SuggestedFilter::new(typed.map(|(flag, it)| (flag.to_owned(), it.into())))
             .led_by(FilterFlag::Group, ["g", "h"])
             .with(FilterFlag::Status, ["undecided"]);

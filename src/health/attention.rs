@@ -134,7 +134,7 @@ pub fn list_postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
                 "{at_least}{dead_letters}, oldest {}",
                 oldest.ago(vitals.now)
             ),
-            command: command!("dlq list --status on-hold").for_service(service),
+            command: suggest_held_list(totals).for_service(service),
         });
     }
 
@@ -167,13 +167,17 @@ pub fn list_postponed(vitals: &ServiceVitals) -> Vec<PostponedWork> {
     postponed
 }
 
-/// Returns a clause that counts the dead letters that are held until a deploy, and a sentence about
-/// those that it won't release.
-pub fn describe_holds_until_deploy(vitals: &ServiceVitals) -> Option<(String, Option<String>)> {
-    let totals = vitals.dead_letters.as_ref()?;
+/// The command that lists the dead letters that are on hold or promoted.
+pub fn suggest_held_list(totals: &DeadLetterVitals) -> SuggestedCommand {
+    let names = totals.held_statuses().into_iter().map(|it| it.name());
+    command!("dlq list --status {}", Vec::from_iter(names).join(","))
+}
+
+/// Says how many holds last until a deploy, and how many of those it won't release.
+pub fn describe_holds_until_deploy(totals: &DeadLetterVitals) -> Vec<String> {
     let count = totals.held_until_deploy_count();
     if count == 0 {
-        return None;
+        return Vec::new();
     }
 
     let staying = match totals.held_beyond_deploy_count() {
@@ -189,13 +193,12 @@ pub fn describe_holds_until_deploy(vitals: &ServiceVitals) -> Option<(String, Op
             format!("An ordinary deploy won't release {them}. Use `replay` after the fix.")
         }
     });
-    let at_least = if vitals.partial_tables.contains(&TablePart::DeadLetters) {
-        "at least "
-    } else {
-        ""
-    };
-    let letters = counted(count, "dead letter is", "dead letters are");
-    Some((format!("{at_least}{letters} held until deploy"), caveat))
+    let holds = counted(count, "hold is", "holds are");
+    let sentences = [
+        Some(format!("{holds} meant to last until the next deploy.")),
+        caveat,
+    ];
+    sentences.into_iter().flatten().collect()
 }
 
 pub fn describe_postponed_sagas(vitals: &ServiceVitals) -> Option<String> {
@@ -210,7 +213,7 @@ pub fn describe_postponed_sagas(vitals: &ServiceVitals) -> Option<String> {
 }
 
 pub fn has_postponed_work(vitals: &ServiceVitals) -> bool {
-    !list_postponed(vitals).is_empty() || describe_holds_until_deploy(vitals).is_some()
+    !list_postponed(vitals).is_empty()
 }
 
 /// The state of a service that has no problem to list.

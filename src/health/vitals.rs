@@ -7,7 +7,7 @@ use super::attention::unknown_results;
 use super::checks::{CheckName, InvariantGaps};
 use crate::base::instant::Instant;
 use crate::domain::claim_window::BusyCause;
-use crate::domain::dead_letter_state::DeadLetterTotals;
+use crate::domain::dead_letter_status::DeadLetterTotals;
 use crate::domain::diagnosis::HealthTopic;
 use crate::domain::diagnosis::{
     ClaimObstacle, LaneSurvey, ServiceCircumstances, WaitCause, diagnose_row,
@@ -306,7 +306,7 @@ impl ServiceVitals {
             return None;
         }
 
-        Some(self.dead_letters.as_ref()?.by_state())
+        Some(self.dead_letters.as_ref()?.totals())
     }
 
     /// When the table's oldest claimable row was stored.

@@ -1,8 +1,7 @@
 //! The columns and cells that many tables for people share, so that they look alike everywhere.
 
-use crate::base::instant::Instant;
-use crate::domain::dead_letter_state::DeadLetterState;
-use crate::output::format::{Cell, Column, TimedStatus, Tone};
+use crate::domain::dead_letter_status::DeadLetterStatus;
+use crate::output::format::{Cell, Column, Tone};
 
 /// The message type, or the name of a projection.
 pub const MESSAGE: Column = Column::titled("Message").strip_namespace();
@@ -23,21 +22,10 @@ pub fn decision_count_cell(count: i64) -> Cell {
     Cell::from(count).toned(tone)
 }
 
-/// The state of a dead letter, such as `needs a decision` or `retry in 57m`.
-pub fn dead_letter_state_cell(state: DeadLetterState) -> Cell {
-    let label = state.label();
-    match state {
-        DeadLetterState::NeedsDecision => Cell::text(label).toned(Tone::Warning),
-        DeadLetterState::WillBeRetried(at) => Cell::from(TimedStatus {
-            word: label,
-            label,
-            at: Some(at.unwrap_or(Instant::NegInfinity)),
-        }),
-        DeadLetterState::HeldUntilDeploy | DeadLetterState::OnHold | DeadLetterState::Promoted => {
-            Cell::text(label)
-        }
-        DeadLetterState::Requeued | DeadLetterState::Replaced | DeadLetterState::GivenUp => {
-            Cell::text(label).toned(Tone::Muted)
-        }
-    }
+pub fn status_cell(status: DeadLetterStatus) -> Cell {
+    let tone = match status {
+        DeadLetterStatus::NeedsDecision => Some(Tone::Warning),
+        _ => status.is_closed().then_some(Tone::Muted),
+    };
+    Cell::text(status.name()).toned(tone)
 }

@@ -2,6 +2,8 @@
 //!
 //! No transaction is open while rows are written.
 
+use std::time::{Duration, Instant};
+
 use clap::Args;
 
 use crate::base::cursor::{CursorKey, PageCursor};
@@ -16,14 +18,16 @@ use crate::session::context::{Context, add_omissions};
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{DecodedRow, ReadTx, Store, UnreadableRow};
 
-/// The maximum number of rows that one transaction fetches, so that memory does not grow with
-/// `--limit`.
+/// The number of rows that the first transaction of a long list fetches.
 const CHUNK_SIZE: u64 = 500;
-/// The chunk size for lists where [`PagedList::matches_filter`] drops most rows. It stays small
-/// because rows are judged while the transaction is open.
-const MAX_CHUNK_SIZE: u64 = 1_000;
+/// The number that later ones may grow to, which bounds the memory of any list.
+const MAX_CHUNK_SIZE: u64 = 8_000;
+const CHUNK_GROWTH: u64 = 4;
+/// A chunk that has taken longer doesn't grow, because on a slow link the next one could reach the
+/// default statement timeout.
+const QUICK_CHUNK_TIME: Duration = Duration::from_secs(6);
 
-const DEFAULT_LIMIT: u64 = 50;
+const DEFAULT_LIMIT: u32 = 50;
 /// The lines of a list's screen that are not rows, including the shell's prompts.
 const OTHER_SCREEN_LINES: usize = 11;
 
@@ -31,7 +35,8 @@ const OTHER_SCREEN_LINES: usize = 11;
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Page")]
 pub struct PageArgs {
-    /// Maximum number of rows [default: 50, or as many as fit the terminal]
+    /// Maximum number of rows [default: 50, as many as fit the terminal, or all for csv, ndjson
+    /// and ids]
     #[arg(long, value_name = "N", value_parser = at_least(1_u64))]
     limit: Option<u64>,
     /// Continue from the cursor printed by the previous page
@@ -44,13 +49,14 @@ pub struct PageArgs {
 }
 
 impl PageArgs {
-    pub fn limit(&self) -> u64 {
-        self.limit.unwrap_or(DEFAULT_LIMIT)
+    pub fn limit(&self, layout: &Layout) -> u64 {
+        let default = layout.format.default_limit(DEFAULT_LIMIT);
+        self.limit.unwrap_or(default.into())
     }
 
     /// Acts as if `--limit` had been given.
-    pub fn request_first_page(&mut self) {
-        self.limit = Some(self.limit());
+    pub fn request_first_page(&mut self, layout: &Layout) {
+        self.limit = Some(self.limit(layout));
     }
 
     pub fn is_requested(&self) -> bool {
@@ -61,8 +67,8 @@ impl PageArgs {
     /// scroll away.
     pub fn printed_limit(&self, layout: &Layout, other_lines: usize) -> u64 {
         match (self.limit, layout.room_for_rows(other_lines)) {
-            (None, Some(room)) => DEFAULT_LIMIT.min(room as u64),
-            _ => self.limit(),
+            (None, Some(room)) => self.limit(layout).min(room as u64),
+            _ => self.limit(layout),
         }
     }
 
@@ -227,7 +233,7 @@ pub async fn run<L: PagedList>(
         after: decode_cursor(list, page_args)?,
         columns: context.console.layout().select_columns(list.kind())?,
         service_prefix: context.cursor_prefix(),
-        chunk_size: page_args.limit().min(CHUNK_SIZE),
+        chunk_size: page_args.limit(context.console.layout()).min(CHUNK_SIZE),
     };
 
     // The headline comes first, but is known only after the rows.
@@ -313,11 +319,11 @@ async fn print_page<L: PagedList>(
     page_args: &PageArgs,
 ) -> Result<PrintedPage> {
     // The first chunk is fetched before the report begins, so that the server's clock is known.
-    let mut rows = pager.fetch(&mut context.store, list).await?;
+    let mut chunk = pager.fetch(&mut context.store, list).await?;
     context.update_layout();
 
     let Context { console, store, .. } = context;
-    let limit = page_args.limit();
+    let limit = page_args.limit(console.layout());
     let printed_limit = page_args.printed_limit(console.layout(), OTHER_SCREEN_LINES);
     // A script that pages shouldn't count all rows each time.
     let needs_totals = console.layout().shows_screen() || !page_args.is_requested();
@@ -330,10 +336,7 @@ async fn print_page<L: PagedList>(
     let mut first = None;
     let mut has_one_service = true;
     'chunks: loop {
-        let is_last_chunk = rows.len() as u64 <= pager.chunk_size;
-        pager.adapt_chunk_size(list, &rows);
-
-        for (service, row) in rows {
+        for (service, row) in chunk.rows {
             let is_match = list.matches_filter(&row);
             if is_match && count == limit {
                 next = pager.cursor();
@@ -362,10 +365,10 @@ async fn print_page<L: PagedList>(
             warnings.extend(write_row(&mut writer, list, service, row)?);
         }
 
-        if is_last_chunk {
+        if chunk.is_last {
             break;
         }
-        rows = pager.fetch(store, list).await?;
+        chunk = pager.fetch(store, list).await?;
     }
 
     let whole_count = (page_args.after.is_none() && next.is_none()).then_some(count);
@@ -452,15 +455,15 @@ pub async fn for_each<L: PagedList>(
     };
 
     loop {
-        let rows = pager.fetch(&mut context.store, list).await?;
-        for (_, row) in &rows {
+        let chunk = pager.fetch(&mut context.store, list).await?;
+        for (_, row) in &chunk.rows {
             if list.matches_filter(row) {
                 visit(row);
             }
         }
 
-        match rows.last() {
-            Some((service, row)) if rows.len() as u64 > CHUNK_SIZE => {
+        match chunk.rows.last() {
+            Some((service, row)) if !chunk.is_last => {
                 pager.advance(list.key(row), service);
             }
             _ => return Ok(()),
@@ -493,10 +496,8 @@ pub async fn fetch_first<L: PagedList>(
     };
 
     loop {
-        let rows = pager.fetch(store, list).await?;
-        let is_last_chunk = rows.len() <= limit;
-
-        for (service, row) in rows {
+        let chunk = pager.fetch(store, list).await?;
+        for (service, row) in chunk.rows {
             pager.advance(list.key(&row), &service);
             if !list.matches_filter(&row) {
                 continue;
@@ -512,7 +513,7 @@ pub async fn fetch_first<L: PagedList>(
             }
         }
 
-        if is_last_chunk {
+        if chunk.is_last {
             return Ok(first);
         }
     }
@@ -554,19 +555,16 @@ struct Pager<K> {
     chunk_size: u64,
 }
 
+struct Chunk<R> {
+    /// Each row with the name of its service.
+    rows: Vec<(String, R)>,
+    is_last: bool,
+}
+
 impl<K: CursorKey> Pager<K> {
     fn advance(&mut self, key: K, service: &str) -> &(K, String) {
         self.after
             .insert((key, format!("{}{service}", self.service_prefix)))
-    }
-
-    /// Fetches larger chunks when most rows are dropped, because the server may have to scan all
-    /// rows for each one.
-    fn adapt_chunk_size<L: PagedList>(&mut self, list: &L, rows: &[(String, L::Row)]) {
-        let matches = rows.iter().filter(|(_, row)| list.matches_filter(row));
-        if matches.count() <= rows.len() / 2 {
-            self.chunk_size = (self.chunk_size * 8).min(MAX_CHUNK_SIZE);
-        }
     }
 
     fn cursor(&self) -> Option<String> {
@@ -574,8 +572,25 @@ impl<K: CursorKey> Pager<K> {
         Some(PageCursor::encode(key, cursor_service).to_string())
     }
 
-    /// Fetches the next chunk across all services in scope, with one extra row if more follow.
+    /// Fetches the next chunk. Each is larger than the one before, because the server may have to
+    /// scan the whole table for every chunk.
     async fn fetch<L: PagedList<Key = K>>(
+        &mut self,
+        store: &mut Store,
+        list: &mut L,
+    ) -> Result<Chunk<L::Row>> {
+        let started_at = Instant::now();
+        let rows = self.fetch_rows(store, list).await?;
+        let is_last = rows.len() as u64 <= self.chunk_size;
+
+        if started_at.elapsed() < QUICK_CHUNK_TIME {
+            self.chunk_size = (self.chunk_size * CHUNK_GROWTH).min(MAX_CHUNK_SIZE);
+        }
+        Ok(Chunk { rows, is_last })
+    }
+
+    /// Fetches rows across all services in scope, with one extra row if more follow.
+    async fn fetch_rows<L: PagedList<Key = K>>(
         &self,
         store: &mut Store,
         list: &mut L,

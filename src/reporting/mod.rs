@@ -10,5 +10,6 @@ pub mod other_ids;
 pub mod partial_reads;
 pub mod payload;
 pub mod payload_columns;
+pub mod status_fields;
 pub mod verdicts;
 pub mod view_log;

@@ -203,7 +203,7 @@ impl RequestAttempt {
         context: &Context<'_>,
         operation: Option<&OperationProgress>,
     ) -> Result<Invocation> {
-        let invocation = validate::parse::<D>(&self.submission.words, context.now())?;
+        let invocation = validate::parse::<D>(&self.submission.current_words(), context.now())?;
         if invocation.effect() == CommandEffect::Continues {
             validate::check_ownership(&self.request, &invocation, operation)?;
         }

@@ -8,7 +8,7 @@ use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::error_text::error_label;
 use crate::domain::judgement::{Judge, Judgement, RuleBasis};
 use crate::domain::postponement::{Postponement, PostponementKind};
@@ -126,7 +126,7 @@ impl MessageDetails {
                     failures.push(JudgedRow::from_work_row(&facts.row, tx));
                 }
                 EntryContent::DeadLetter(letter)
-                    if !letter.state.is_closed() || letter.state == DeadLetterState::GivenUp =>
+                    if !letter.status.is_closed() || letter.status == DeadLetterStatus::GivenUp =>
                 {
                     failures.push(JudgedRow::from_dead_letter(letter, tx));
                 }

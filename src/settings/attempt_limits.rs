@@ -22,7 +22,7 @@ fn parse_tables(tables: toml::Table) -> Result<AttemptLimits, String> {
     let mut limits = AttemptLimits::default();
     for (name, value) in tables {
         let table = WorkTable::from_str(&name, false)
-            .map_err(|_| format!("unknown table `{name}`; use outbox, inbox or perspective"))?;
+            .map_err(|_| format!("unknown table `{name}`; use outbox, inbox or projection"))?;
         limits.set(table, parse_limit(&value)?);
     }
     Ok(limits)

@@ -71,8 +71,8 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     assert_eq!(
         match_locations(&rows),
         [
-            "1 dead-letters service error",
-            "2 dead-letters service payload.orderNumber",
+            "1 dead-letters will-be-retried error",
+            "2 dead-letters will-be-retried payload.orderNumber",
             "1 inbox parked payload.orderNumber",
             "1 perspective waiting error",
             "1 outbox waiting payload.orderNumber",
@@ -115,8 +115,8 @@ async fn every_kind_of_id_is_found(db: TestDatabase) {
     let waiting = db.insert(Row::inbox()).await;
 
     for (id, place) in [
-        (letter, "1 dead-letters service id"),
-        (message, "1 dead-letters service id"),
+        (letter, "1 dead-letters will-be-retried id"),
+        (message, "1 dead-letters will-be-retried id"),
         (waiting, "1 inbox waiting id"),
         (stream, "1 stream - id"),
         (event, "1 event - id"),
@@ -391,7 +391,7 @@ async fn text_is_found_behind_json_escapes() {
         assert_eq!(
             match_locations(&find_rows(&db, &[text])),
             [
-                "1 dead-letters service error",
+                "1 dead-letters will-be-retried error",
                 "1 outbox waiting payload.request"
             ],
             "{text}"

@@ -5,7 +5,6 @@ use proptest::sample::{select, subsequence};
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 use serde_json::Value;
-use whizbang::testing::{PolicyStep, next_step};
 
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
@@ -114,22 +113,6 @@ fn assert_overview_agrees(db: &TestDatabase) {
     }
 }
 
-/// Whether the service will leave this listed dead letter to an operator.
-fn needs_attention(row: &Value) -> bool {
-    match row["next"].as_str().unwrap() {
-        "service" => {
-            let reason = row["failure_reason"].as_str().unwrap().parse().unwrap();
-            let tries = row["recovery_attempts"].as_i64().unwrap();
-            matches!(
-                next_step(reason, tries.try_into().unwrap()),
-                PolicyStep::End { .. }
-            )
-        }
-        "held-until-deploy" | "held-until-campaign" | "interrupted" | "unknown" => true,
-        _ => false,
-    }
-}
-
 // These eras differ in where they keep dead letters, the inbox and the bodies of events.
 #[suite::test(each_era(B, C, S, EPlus))]
 async fn dead_letters_are_counted_alike(db: TestDatabase) {
@@ -144,7 +127,7 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
         "--table outbox",
         "--table inbox",
         "--status undecided",
-        "--status held",
+        "--status on-hold",
         "--status needs-decision",
         "--generation build-1",
         "--error-contains too",
@@ -167,7 +150,10 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
         let listed = run_json(&db, &["dlq", "list", "--limit", "1000"], &filter);
         let listed = listed["data"].as_array().unwrap();
         let listed_count = listed.len() as u64;
-        let attention_count = listed.iter().filter(|row| needs_attention(row)).count() as u64;
+        let attention_count = listed
+            .iter()
+            .filter(|row| row["status"] == "needs-decision")
+            .count() as u64;
 
         for count in [
             &["dlq", "groups"][..],
@@ -195,17 +181,15 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
             "--dry-run",
             "--reason",
             "r",
-            "--expect",
-            &listed_count.to_string(),
+            "--status",
+            "undecided,on-hold",
         ];
-
-        let open_count = listed
-            .iter()
-            .filter(|row| row["status"] != "recovered" && row["status"] != "given-up")
-            .count();
+        // Repeating `--status` would widen the filter.
+        let has_status = filter.contains(&"--status");
+        let change = &change[..change.len() - 2 * usize::from(has_status)];
         assert_eq!(
-            run_json(&db, &change, &filter)["summary"]["matched"],
-            open_count,
+            run_json(&db, change, &filter)["summary"]["matched"],
+            listed_count,
             "{filter:?}"
         );
 

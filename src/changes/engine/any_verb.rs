@@ -19,13 +19,11 @@ use crate::store::operator::bulk::MemberClaim;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{AuditedTx, ReadTx};
 
-/// The operator's overrides and expectations for a batch of items.
+/// The operator's overrides and decisions for a batch of items.
 #[derive(Clone, Copy, Debug)]
 pub struct BatchTerms<'a> {
     /// The override flags.
     pub overrides: &'a [&'static str],
-    /// The number of ids that must match a row (`--expect`).
-    pub expected_count: Option<u64>,
     /// The items that the operator saw as refused before agreeing to the others.
     pub left_out: &'a [ItemOutcome],
     pub baseline: interference::Baseline<'a>,
@@ -37,7 +35,6 @@ impl<'a> BatchTerms<'a> {
     pub fn new(overrides: &'a [&'static str], guards: Option<&'a ConfiguredGuards>) -> Self {
         Self {
             overrides,
-            expected_count: None,
             left_out: &[],
             baseline: interference::Baseline::default(),
             guards,
@@ -144,7 +141,6 @@ impl<V: Verb> AnyVerb for V {
             interference::object(tx, &mut planned, terms.baseline, terms.baseline.plan_id())
                 .await?;
             LapsedObjections::take_from(&mut planned, terms.overrides, &state.ready_ids);
-            items::object_to_unexpected_count(&mut planned, terms.expected_count);
             let is_ready: Vec<bool> = planned
                 .iter()
                 .map(|item| item.is_ready(terms.overrides))

@@ -146,14 +146,7 @@ impl ChangeRun<'_> {
             approvals::break_glass(tx).await?;
         }
 
-        // The number of a filter's matches is checked when they are selected.
-        let expected = if self.named_ids.is_some() {
-            self.flags.expect
-        } else {
-            None
-        };
         let terms = BatchTerms {
-            expected_count: expected,
             left_out: &consent.left_out,
             ..BatchTerms::new(&consent.overrides, Some(&self.guards))
         };

@@ -43,7 +43,9 @@ impl ChangeRun<'_> {
         };
 
         let service_preview = match (self.read_preview(context, &items, &trial).await, &items) {
-            (Err(error), ListedItems::Selected(members)) if lacks_access(&error) => {
+            (Err(error), ListedItems::Selected(members))
+                if lacks_access(&error) && !self.lists_items() =>
+            {
                 return self.preview_counts_only(context, members, error).await;
             }
             (service_preview, _) => service_preview?,
@@ -59,6 +61,7 @@ impl ChangeRun<'_> {
             }
             if let ListedItems::Selected(members) = &items
                 && !is_reader
+                && !self.lists_items()
             {
                 digest = Some(
                     self.compute_digest(context, members, &service_preview)
@@ -128,7 +131,7 @@ impl ChangeRun<'_> {
         PreviewReport {
             action: self.action(),
             preview,
-            selected_by_ids: self.named_ids.is_some(),
+            selected_by_ids: self.lists_items(),
             overrides,
             digest: None,
             saved_operation: None,

@@ -58,7 +58,6 @@ pub async fn change<V: Verb>(
         tx.begin_chunk(claim.ordinals[first]);
     }
 
-    object_to_unexpected_count(&mut planned, terms.expected_count);
     verb.add_batch_notes(&mut planned, overrides);
 
     let ready: Vec<(i32, &PlannedItem<V::Facts>)> = claim
@@ -261,22 +260,6 @@ fn object_to_left_out<F>(
             );
             item.objections
                 .push(Objection::new(ObjectionCode::NotAgreed, message));
-        }
-    }
-}
-
-/// Objects to every item if the number of ids that name a row differs from `--expect`.
-pub(super) fn object_to_unexpected_count<F>(planned: &mut [PlannedItem<F>], expected: Option<u64>) {
-    let matched = planned.iter().filter(|item| item.target.is_some()).count() as u64;
-    if let Some(expected) = expected
-        && expected != matched
-    {
-        let mismatch = Objection::new(
-            ObjectionCode::Expectation,
-            format!("{matched} of the ids matched, but --expect is {expected}"),
-        );
-        for item in planned {
-            item.objections.insert(0, mismatch.clone());
         }
     }
 }

@@ -285,7 +285,7 @@ impl<'a> ChangeRun<'a> {
         } else {
             ReportStage::Preview
         };
-        report::check_layout(context.console.layout(), self.named_ids.is_some(), stage)?;
+        report::check_layout(context.console.layout(), self.lists_items(), stage)?;
 
         let Some(ids) = self.named_ids else {
             self.pace.warn_about_unused_flags(context.console);
@@ -302,42 +302,27 @@ impl<'a> ChangeRun<'a> {
             "when the items are changed in a single transaction",
         );
 
-        // `--expect` is checked later, against the number of ids that name a row.
         let count = ids.len() as u64;
-        let expected = self.flags.expect.map(|_| count);
-        self.check_count(count, expected, self.count_is_optional)?;
-
+        self.check_count(count)?;
         self.require_canary_choice(count)
     }
 
     /// Refuses a number of selected matches that the operator does not expect.
-    ///
-    /// `--expect` may include the matches that are left out, as a list with the same filter does.
-    /// It may also include only the postponed ones, or only those that were handed over.
-    fn check_match_count(&self, count: u64, count_is_optional: bool) -> Result<()> {
+    fn check_match_count(&self, count: u64) -> Result<()> {
         self.match_count.set(Some(count));
-        let no_ops = &self.survey.no_ops;
-        if count == 0 && no_ops.count(NoOp::NotAttempted) > 0 {
+        if count == 0 && self.survey.no_ops.count(NoOp::NotAttempted) > 0 {
             let message = "nothing is selected, because a filter takes only attempted messages";
             return Err(Error::conflict(message).hint("add `--min-attempts 0` to take the others"));
         }
 
-        let postponed = no_ops.postponed_count();
-        let handed_over = no_ops.count(NoOp::HandedOver);
-        let ignored = [no_ops.total(), postponed, handed_over];
-        let expected = match self.flags.expect {
-            Some(expected) if ignored.iter().any(|ignored| expected == count + ignored) => {
-                Some(count)
-            }
-            expected => expected,
-        };
-        self.check_count(count, expected, count_is_optional)
+        self.check_count(count)
     }
 
     /// Refuses an unexpected number of items. If the flag for that is missing, the error also says
     /// whether a canary is.
-    fn check_count(&self, count: u64, expected: Option<u64>, is_optional: bool) -> Result<()> {
-        check_count(count, expected, self.bulk.max_items, is_optional).map_err(|error| {
+    fn check_count(&self, count: u64) -> Result<()> {
+        let max_items = self.bulk.max_items;
+        check_count(count, self.flags.expect, max_items, self.count_is_optional).map_err(|error| {
             match self.require_canary_choice(count) {
                 Err(canary) if error.status() == ExitStatus::Usage => {
                     error.hint(format!("{canary}, so also {}", canary.hints().join(" ")))
@@ -407,6 +392,12 @@ impl<'a> ChangeRun<'a> {
         Ok(())
     }
 
+    /// Whether scripts get a row for each item, rather than groups. That must not depend on how
+    /// many there are.
+    fn lists_items(&self) -> bool {
+        matches!(self.selected.members, MemberSelection::Ids(_)) && !self.bulk.plan_only
+    }
+
     fn action(&self) -> ChangeAction {
         self.verb.action()
     }
@@ -450,7 +441,7 @@ impl<'a> ChangeRun<'a> {
             // The number of matches that someone saw has already been checked.
             Some(preview) => count -= keep_members(tx, &preview.shown).await?,
             None if self.named_ids.is_none() => {
-                self.check_match_count(count, self.count_is_optional)?;
+                self.check_match_count(count)?;
             }
             None => {}
         }
@@ -500,7 +491,7 @@ impl<'a> ChangeRun<'a> {
             previewed: consent.previewed.as_ref(),
             ..ItemReport::new(self.action(), ReportStage::Result, result)
         };
-        let conclusion = report.print_or_summarize(context, self.named_ids.is_some())?;
+        let conclusion = report.print_or_summarize(context, self.lists_items())?;
 
         let tally = result.tally();
         let exit_status = if tally.matched() > 0 {
@@ -514,10 +505,6 @@ impl<'a> ChangeRun<'a> {
     /// Reports an empty list of ids. That is normal in a pipeline, so it is not an error and is not
     /// recorded.
     fn report_no_ids(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        if self.flags.expect.is_some_and(|expected| expected > 0) {
-            warn_about_unused_flags(context.console, ["--expect"], "on an empty list of ids");
-        }
-
         let empty_result = self.to_result(Vec::new());
         let overrides = self.verb.overrides();
         let conclusion = ItemReport::new(

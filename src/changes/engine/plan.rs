@@ -1,5 +1,7 @@
 //! Stores a change as a plan, and applies it in chunks.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -20,7 +22,7 @@ use crate::flags::recorded;
 use crate::output::terminal::ProgressIndicator;
 use crate::session::context::Context;
 use crate::store::operator::bulk::{
-    MemberList, SavedPlan, choose_canary, drop_members, save_judged_counts,
+    MemberList, MemberSelection, SavedPlan, choose_canary, drop_members, save_judged_counts,
 };
 use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult, UnfinishedWork};
 
@@ -224,6 +226,12 @@ impl ChangeRun<'_> {
             bulk::reserve(context, spec, bulk::AfterReserving::Apply).await?;
         }
 
+        let lists_items = self.lists_items() && !context.console.layout().is_default_for_people();
+        let reporting = bulk::RunReporting {
+            unrecorded_skips: &self.foreseen_skips.outcomes,
+            lists_items,
+            not_agreed: consent.refused_ids().iter().map(not_agreed).collect(),
+        };
         bulk::apply(
             context,
             &consent.restrict(self.verb),
@@ -231,7 +239,7 @@ impl ChangeRun<'_> {
             spec,
             self.bulk.chunk,
             self.pace,
-            &self.foreseen_skips.outcomes,
+            reporting,
         )
         .await
     }
@@ -247,22 +255,23 @@ impl ChangeRun<'_> {
             context.console.note(RESERVED_LATER_NOTE);
         }
 
-        let Some(ids) = self.named_ids else {
-            let tally = ItemTally {
-                pending: plan.members.unsigned_abs(),
-                ..ItemTally::default()
-            };
-            let operation = self.spec.operation_id;
-            return report::report_recorded(context, operation, &self.action().into(), tally).await;
+        let is_for_people = context.console.layout().is_default_for_people();
+        let ids = match &self.selected.members {
+            MemberSelection::Ids(ids) if self.named_ids.is_some() || !is_for_people => ids,
+            _ => {
+                let tally = ItemTally {
+                    pending: plan.members.unsigned_abs(),
+                    ..ItemTally::default()
+                };
+                let (operation, action) = (self.spec.operation_id, self.action().into());
+                return report::report_recorded(context, operation, &action, tally).await;
+            }
         };
 
+        let refused_ids = BTreeSet::from_iter(consent.refused_ids());
         let outcome = |id: &Uuid| {
-            if consent.refused_ids().contains(id) {
-                let message = "It was not part of the change that you confirmed.";
-                ItemOutcome {
-                    code: Some(ObjectionCode::NotAgreed.name().to_owned()),
-                    ..ItemOutcome::new(id.to_string(), ItemResult::Skipped, message)
-                }
+            if refused_ids.contains(id) {
+                not_agreed(id)
             } else {
                 approver::awaiting_approval_outcome(id)
             }
@@ -273,4 +282,10 @@ impl ChangeRun<'_> {
             .print(context)?;
         Ok(())
     }
+}
+
+fn not_agreed(id: &Uuid) -> ItemOutcome {
+    let message = "It was not part of the change that you confirmed.";
+    ItemOutcome::new(id.to_string(), ItemResult::Skipped, message)
+        .unchanged(ItemResult::Skipped, ObjectionCode::NotAgreed)
 }

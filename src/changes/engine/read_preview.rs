@@ -66,7 +66,7 @@ impl<'a> ChangeRun<'a> {
         let members = context.store.read(list).await?;
 
         let count = members.count();
-        self.check_match_count(count, self.count_is_optional)?;
+        self.check_match_count(count)?;
         self.require_any_head(count)?;
         self.require_canary_choice(count)?;
         Ok(ListedItems::Selected(members))
@@ -82,6 +82,8 @@ impl<'a> ChangeRun<'a> {
     pub(super) fn choose_detail(&self, context: &Context<'_>) -> PreviewDetail {
         if self.applies_now || context.console.layout().is_default_for_people() {
             PreviewDetail::for_people(self.action(), &context.settings)
+        } else if self.lists_items() {
+            PreviewDetail::EachItem
         } else {
             PreviewDetail::PlanGroups
         }
@@ -104,7 +106,7 @@ impl<'a> ChangeRun<'a> {
         };
         let progress = self.start_progress(context);
         let read = async |tx: &mut ReadTx<'_>| match items {
-            ListedItems::Named(ids) => Preview::for_ids(tx, verb, ids, &options, None).await,
+            ListedItems::Named(ids) => Preview::for_ids(tx, verb, ids, &options).await,
             ListedItems::Selected(members) => {
                 Preview::for_members(tx, verb, members, 0, &options, &progress).await
             }
@@ -156,10 +158,7 @@ impl<'a> ChangeRun<'a> {
 
             let mut canary = Vec::new();
             let mut preview = match items {
-                ListedItems::Named(ids) => {
-                    let expected = self.flags.expect;
-                    Preview::for_ids(tx, self.verb, ids, &options, expected).await?
-                }
+                ListedItems::Named(ids) => Preview::for_ids(tx, self.verb, ids, &options).await?,
                 ListedItems::Selected(members) => {
                     if let Some(size) = self.pace.canary {
                         canary = preview_canary(tx, members, size).await?;

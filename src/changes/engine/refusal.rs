@@ -11,7 +11,7 @@ use super::read_preview::ListedItems;
 use crate::base::ids::IdSpace;
 use crate::changes::verbs::replay;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget};
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::objection::SuggestedFlags;
 use crate::domain::postponement::{ChangeEffect, INCLUDE_POSTPONED};
 use crate::domain::rerun::MAX_INCARNATIONS;
@@ -240,12 +240,7 @@ async fn show_first_hold(context: &mut Context<'_>, ids: &[Uuid]) -> Result<Opti
     let letters = context.store.read(read).await?;
 
     let mut letters = letters.values().flat_map(|matches| &matches.resolved);
-    let held = letters.find(|found| {
-        matches!(
-            found.letter.state,
-            DeadLetterState::OnHold | DeadLetterState::HeldUntilDeploy
-        )
-    });
+    let held = letters.find(|found| found.letter.status == DeadLetterStatus::OnHold);
     Ok(held.map(|found| {
         let show = command!("dlq show {}", found.letter.dead_letter_id);
         NextStep::new(&show, "see why this one is on hold")

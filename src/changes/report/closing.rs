@@ -5,6 +5,7 @@ use uuid::Uuid;
 use super::ReportStage;
 use super::wording::ActionWording;
 use crate::base::ids::IdSpace;
+use crate::base::text::counted;
 use crate::changes::engine::outcome::HANDED_OVER;
 use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::objection::ObjectionCode;
@@ -27,15 +28,17 @@ impl Subtotals {
     pub fn from_codes<'c>(codes: impl Iterator<Item = (Option<&'c str>, u64)>) -> Self {
         let mut subtotals = Self::default();
         for (code, count) in codes {
-            match code {
-                Some(code) if code == ObjectionCode::NotFound.name() => {
-                    subtotals.not_found += count;
-                }
-                Some(HANDED_OVER) => subtotals.handed_over += count,
-                _ => {}
-            }
+            subtotals.add(code, count);
         }
         subtotals
+    }
+
+    pub fn add(&mut self, code: Option<&str>, count: u64) {
+        match code {
+            Some(code) if code == ObjectionCode::NotFound.name() => self.not_found += count,
+            Some(HANDED_OVER) => self.handed_over += count,
+            _ => {}
+        }
     }
 }
 
@@ -76,7 +79,7 @@ pub(super) fn format_totals(
         (not_found, "not found"),
     ];
 
-    let mut text = format!("{action}: {} matched", tally.matched() - not_found);
+    let mut text = format!("{action}: {}", format_matched(tally.matched(), not_found));
     if done > 0 || !is_preview {
         text += &format!(", {done} {participle}");
     }
@@ -86,6 +89,14 @@ pub(super) fn format_totals(
         }
     }
     text
+}
+
+/// Formats the number that `--expect` takes. It includes unknown ids, which can't be said to match.
+pub(super) fn format_matched(count: u64, not_found: u64) -> String {
+    match not_found {
+        0 => format!("{count} matched"),
+        _ => counted(count, "id", "ids"),
+    }
 }
 
 /// Suggests commands to check the change and to undo it. An operation with pending items cannot be
@@ -108,7 +119,7 @@ pub fn print_follow_up(
             format!("see what happens to {them}"),
         ),
         ChangeAction::Hold => (
-            command!("dlq list --status on-hold --status held-until-deploy"),
+            command!("dlq list --status on-hold"),
             "list all holds".to_owned(),
         ),
         // An unhold may have restored another hold, so nothing need be due.

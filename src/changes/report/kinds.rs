@@ -113,11 +113,15 @@ const ITEM_SUMMARY_FIELDS: &[(&str, &str)] = &[
         "failed",
         "ids that match no row or several rows, and rows the server refused to change",
     ),
-    ("pending", "in a preview: items that would be changed"),
+    (
+        "pending",
+        "items remaining; in a preview, items that would be changed",
+    ),
     ("ready", "only in a preview: the same as pending"),
+    ("judged", "only in a preview: the same as matched"),
 ];
 
-/// The report of a change that was applied in one transaction.
+/// The report of a change by ids.
 pub static CHANGE: ReportKind<ChangeItemRow> = ReportKind {
     name: "change",
     version: 1,
@@ -128,7 +132,7 @@ pub static CHANGE: ReportKind<ChangeItemRow> = ReportKind {
     summary: ITEM_SUMMARY_FIELDS,
 };
 
-/// The report of a dry run.
+/// The report of a dry run by ids.
 pub static PREVIEW: ReportKind<ChangeItemRow> = ReportKind {
     name: "preview",
     version: 1,
@@ -142,7 +146,7 @@ pub static PREVIEW: ReportKind<ChangeItemRow> = ReportKind {
 /// The report of a planned change, by group of items.
 pub static PLAN: ReportKind<PlanRow> = ReportKind {
     name: "plan",
-    version: 1,
+    version: 2,
     doc: "A group of items in a planned change",
     columns: &[
         Column::new(
@@ -189,7 +193,17 @@ pub static PLAN: ReportKind<PlanRow> = ReportKind {
             "the id of the planned operation; null if the plan is not saved",
         ),
         ("action", "the requested action"),
-        ("matched", "items"),
+        ("matched", "items: done + skipped + failed + pending"),
+        ("done", "always 0"),
+        ("skipped", "checked items that would be skipped"),
+        (
+            "failed",
+            "checked items that match no row, or that the server would refuse to change",
+        ),
+        (
+            "pending",
+            "items that would be changed, or that weren't checked",
+        ),
         (
             "digest",
             "digest of the action, parameters and items, equal for identical plans; null if this \
@@ -200,11 +214,10 @@ pub static PLAN: ReportKind<PlanRow> = ReportKind {
             "items checked individually, which are a sample if there are very many",
         ),
         ("ready", "checked items that would be changed"),
-        ("skipped", "checked items that would be skipped"),
     ],
 };
 
-/// The report of a change that was applied in chunks.
+/// The report of a change by filter, or of a stored operation.
 pub static RESULTS: ReportKind<ResultRow> = ReportKind {
     name: "operation-results",
     version: 1,

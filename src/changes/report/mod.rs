@@ -7,6 +7,7 @@ mod kinds;
 pub(super) mod order;
 mod preview;
 pub mod preview_screen;
+pub mod recorded_items;
 pub mod remarks;
 mod result_screen;
 pub mod summary;
@@ -272,9 +273,10 @@ impl<'a> ItemReport<'a> {
             print_item_warnings(console, &news);
         }
 
+        let codes = outcomes.iter().map(|outcome| (outcome.code.as_deref(), 1));
+        let subtotals = Subtotals::from_codes(codes);
+        let unknown_count = subtotals.not_found;
         if needs_totals_line(console.layout()) || write_result.is_err() {
-            let codes = outcomes.iter().map(|outcome| (outcome.code.as_deref(), 1));
-            let subtotals = Subtotals::from_codes(codes);
             console.note(&format_totals(
                 &self.action.into(),
                 reported.tally(),
@@ -285,8 +287,7 @@ impl<'a> ItemReport<'a> {
 
         if self.stage == ReportStage::Preview {
             write_result?;
-            let unchanged = tally.skipped + tally.failed;
-            return Ok(preview_counts(tally.pending, unchanged, outcomes).into());
+            return Ok(preview_counts(tally, unknown_count).into());
         }
         let Some(operation) = self.recorded_operation() else {
             return write_result.map(|()| ExitStatus::Ok.into());
@@ -345,34 +346,68 @@ impl<'a> ItemReport<'a> {
 
     /// Writes the rows and the summary to standard output.
     fn emit(&self, console: &mut Console, reported: &OperationResult) -> Result<()> {
-        // The next command of a pipeline must not act on the items that this one skipped.
-        let only_changed = console.layout().format == Format::Ids;
-        let rows: Vec<_> = reported
-            .outcomes
-            .iter()
-            .filter(|outcome| !only_changed || is_changed(outcome))
-            .map(|outcome| ChangeItemRow {
-                action: self.action,
-                outcome: outcome.clone(),
-            })
-            .collect();
-
-        let mut summary = Summary::new();
-        if self.stage == ReportStage::Result {
-            summary.insert("operation_id".to_owned(), json!(self.recorded_operation()));
-        }
-        summary.insert("action".to_owned(), json!(self.action.name()));
-        summary.insert("overrides".to_owned(), json!(self.overrides));
-        for (key, value) in reported.tally().summary_fields() {
-            summary.insert(key.to_owned(), value);
-        }
-
-        if self.stage == ReportStage::Preview {
-            summary.insert("ready".to_owned(), json!(reported.tally().pending));
-        }
-
+        let operation = self.recorded_operation();
+        let summary = item_summary(
+            self.stage,
+            self.action,
+            operation,
+            self.overrides,
+            reported.tally(),
+        );
+        let rows = to_item_rows(
+            console.layout().format,
+            self.stage,
+            self.action,
+            reported.outcomes.clone(),
+        );
         console.emit(self.stage.kind(), &rows, None, &summary)
     }
+}
+
+fn to_item_rows(
+    format: Format,
+    stage: ReportStage,
+    action: ChangeAction,
+    outcomes: Vec<ItemOutcome>,
+) -> Vec<ChangeItemRow> {
+    // The next command of a pipeline must not act on items that this one has skipped, or hasn't
+    // reached.
+    let is_passed_on = |it: &ItemOutcome| match stage {
+        ReportStage::Preview => is_changed(it),
+        ReportStage::Result => {
+            it.result == ItemResult::Done || it.code.as_deref() == Some(HANDED_OVER)
+        }
+    };
+    let outcomes = outcomes
+        .into_iter()
+        .filter(|it| format != Format::Ids || is_passed_on(it));
+    outcomes
+        .map(|outcome| ChangeItemRow { action, outcome })
+        .collect()
+}
+
+fn item_summary(
+    stage: ReportStage,
+    action: ChangeAction,
+    operation: Option<Uuid>,
+    overrides: &[&str],
+    tally: ItemTally,
+) -> Summary {
+    let mut summary = Summary::new();
+    if stage == ReportStage::Result {
+        summary.insert("operation_id".to_owned(), json!(operation));
+    }
+    summary.insert("action".to_owned(), json!(action.name()));
+    summary.insert("overrides".to_owned(), json!(overrides));
+    for (key, value) in tally.summary_fields() {
+        summary.insert(key.to_owned(), value);
+    }
+
+    if stage == ReportStage::Preview {
+        summary.insert("ready".to_owned(), json!(tally.pending));
+        summary.insert("judged".to_owned(), json!(tally.matched()));
+    }
+    summary
 }
 
 fn to_conclusion(operation: Uuid, tally: ItemTally) -> Conclusion {
@@ -415,25 +450,31 @@ pub(super) fn report_run(
     run: RunResults,
     remarks: &RunRemarks,
 ) -> Result<Conclusion> {
-    let RunResults {
-        action,
-        operation,
-        groups,
-        tally: stored_tally,
-    } = run;
-    let returned = groups
-        .iter()
-        .filter(|it| it.code.as_deref() == Some(ObjectionCode::Returned.name()));
-    let returned_count: u64 = returned.map(|group| group.count.unsigned_abs()).sum();
     let write_result = print_groups(
         context,
-        operation,
-        &action.into(),
-        groups,
-        stored_tally,
+        run.operation,
+        &run.action.into(),
+        run.groups.clone(),
+        run.tally,
         Some(remarks),
         Summary::new(),
     );
+    close_run(context, &run, remarks, write_result)
+}
+
+/// Prints what follows the results of a run: its warnings and the next steps.
+fn close_run(
+    context: &mut Context<'_>,
+    run: &RunResults,
+    remarks: &RunRemarks,
+    write_result: Result<()>,
+) -> Result<Conclusion> {
+    let (action, operation, stored_tally) = (run.action, run.operation, run.tally);
+    let returned = run
+        .groups
+        .iter()
+        .filter(|it| it.code.as_deref() == Some(ObjectionCode::Returned.name()));
+    let returned_count: u64 = returned.map(|group| group.count.unsigned_abs()).sum();
 
     // A step of a runbook doesn't record its skips, and what has returned is recorded as undone.
     let has_recorded_refusals = stored_tally.failed > 0
@@ -679,17 +720,11 @@ fn emit_groups(
     context.console.emit(&RESULTS, &rows, None, &summary)
 }
 
-/// Builds the counts of a preview. `unchanged` counts all items that would not be changed,
-/// including unknown ids.
-fn preview_counts(ready: u64, unchanged: u64, outcomes: &[ItemOutcome]) -> PreviewCounts {
-    let unknown = outcomes
-        .iter()
-        .filter(|outcome| outcome.objection_code() == Some(ObjectionCode::NotFound))
-        .count() as u64;
-
+/// Builds the counts of a preview. `unknown` of its failures are ids that name no row.
+fn preview_counts(tally: ItemTally, unknown: u64) -> PreviewCounts {
     PreviewCounts {
-        skipped: unchanged.saturating_sub(unknown),
+        skipped: (tally.skipped + tally.failed).saturating_sub(unknown),
         unknown,
-        ..PreviewCounts::ready(ready)
+        ..PreviewCounts::ready(tally.pending)
     }
 }

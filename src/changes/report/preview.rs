@@ -3,13 +3,14 @@
 use serde_json::json;
 use uuid::Uuid;
 
+use super::closing::format_matched;
 use super::kinds::{PLAN, PlanRow};
 use super::preview_screen::show_dry_run;
 use super::wording::ActionWording;
 use super::{ItemReport, ReportStage, needs_totals_line, preview_counts, should_list_items};
 use crate::changes::engine::preview::Preview;
 use crate::domain::change::{ChangeAction, ItemResult};
-use crate::domain::conclusion::Conclusion;
+use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::error::{ExitStatus, Result};
 use crate::output::format::{Format, Summary};
 use crate::output::terminal::Console;
@@ -30,18 +31,13 @@ pub(in crate::changes) struct PreviewReport<'a> {
 
 impl PreviewReport<'_> {
     pub fn print(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let Preview {
-            member_count: members,
-            items,
-            ..
-        } = self.preview;
-
+        let members = self.preview.member_count;
         let layout = context.console.layout();
         let is_for_people = layout.is_default_for_people();
         let lists_each_item = if is_for_people {
             layout.wide && should_list_items(self.preview, layout.wide)
         } else {
-            self.selected_by_ids && items.len() as u64 == *members
+            self.selected_by_ids
         };
 
         if self.saved_operation.is_none() && lists_each_item {
@@ -52,13 +48,14 @@ impl PreviewReport<'_> {
             self.print_groups(context)?;
         }
 
-        let skipped = self.preview.skipped_count();
-        let mut counts = preview_counts(members.saturating_sub(skipped), skipped, items);
-        counts.is_estimated = self.preview.is_estimated();
+        let counts = PreviewCounts {
+            is_estimated: self.preview.is_estimated(),
+            ..preview_counts(self.preview.tally(), self.preview.unknown_count)
+        };
         let status = if self.selected_by_ids {
             ExitStatus::Ok
         } else {
-            context.list_exit_status(*members)
+            context.list_exit_status(members)
         };
         Ok(Conclusion::from(counts).with_status(status))
     }
@@ -114,11 +111,12 @@ impl PreviewReport<'_> {
         let mut summary = Summary::new();
         summary.insert("operation_id".to_owned(), json!(kept));
         summary.insert("action".to_owned(), json!(action.name()));
-        summary.insert("matched".to_owned(), json!(preview.member_count));
+        for (key, value) in preview.tally().summary_fields() {
+            summary.insert(key.to_owned(), value);
+        }
         summary.insert("digest".to_owned(), json!(digest));
         summary.insert("judged".to_owned(), json!(preview.checked_count));
         summary.insert("ready".to_owned(), json!(preview.ready_count()));
-        summary.insert("skipped".to_owned(), json!(preview.skipped_count()));
 
         context.console.emit(&PLAN, &rows, None, &summary)?;
         context.console.note(&self.format_totals());
@@ -145,11 +143,9 @@ impl PreviewReport<'_> {
             ",".to_owned()
         };
 
-        // As in the real run, an id that names no row is not a match.
-        let counts = preview_counts(ready, checked - ready, &self.preview.items);
-        let matched = members - counts.unknown;
-        let mut text =
-            format!("{action}: {matched} matched{separator} {ready} would be {participle}");
+        let counts = preview_counts(self.preview.tally(), self.preview.unknown_count);
+        let matched = format_matched(members, counts.unknown);
+        let mut text = format!("{action}: {matched}{separator} {ready} would be {participle}");
         for (count, label) in [(counts.skipped, "skipped"), (counts.unknown, "not found")] {
             if count > 0 {
                 text += &format!(", {count} {label}");

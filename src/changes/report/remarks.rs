@@ -1,5 +1,7 @@
 //! What a run has to say about its items, beyond the counts in the audit log.
 
+use std::collections::HashMap;
+
 use super::summary::ItemSummary;
 use crate::changes::engine::outcome::HANDED_OVER;
 use crate::changes::engine::preview::SkipReasons;
@@ -13,6 +15,8 @@ pub struct RunRemarks {
     /// How many items this run has changed, apart from those that it has handed to the service.
     pub done_count: u64,
     pub handed_over_count: u64,
+    /// The warnings of each item by its id, if the report lists the items.
+    pub item_warnings: HashMap<String, Vec<Warning>>,
 }
 
 impl RunRemarks {
@@ -35,7 +39,14 @@ impl RunRemarks {
         remarks
     }
 
+    pub fn keep_item_warnings(&mut self, outcomes: &[ItemOutcome]) {
+        let warned = outcomes.iter().filter(|it| !it.warnings.is_empty());
+        let by_id = warned.map(|it| (it.requested_id.clone(), it.warnings.clone()));
+        self.item_warnings.extend(by_id);
+    }
+
     pub fn merge(&mut self, other: Self) {
+        self.item_warnings.extend(other.item_warnings);
         self.summary.merge(other.summary);
         self.skips.merge(other.skips);
         self.done_count += other.done_count;

@@ -129,6 +129,7 @@ fn new_submission(context: &Context<'_>, invocation: &Invocation) -> Result<Runn
     Ok(RunnerSubmission {
         words: invocation.to_args(),
         actor: Some(context.actor()?.name),
+        has_exact_statuses: true,
         has_default_actor: context.settings.actor.is_none(),
         presentation: reply::presentation(context),
         ..RunnerSubmission::default()

@@ -86,6 +86,7 @@ const OTHERS: &[&str] = &[
     // Variants of a command
     "as-of",
     "at-tail",
+    "by-signature",
     "count-followers",
     "decimal",
     "failing-types",

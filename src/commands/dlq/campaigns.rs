@@ -6,6 +6,7 @@ use clap::Args;
 use crate::base::text::truncate_width;
 use crate::domain::campaign::{Campaign, CampaignVerdict, HeldCohort};
 use crate::error::{ExitStatus, Result};
+use crate::flags::at_least::at_least;
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::{
     Cell, Column, Field, InService, ReportKind, ReportShape, Summary, Tone,
@@ -18,16 +19,13 @@ use crate::store::service::dead_letters::campaigns;
 /// The width to which an error is truncated when it follows the status text.
 const ERROR_WIDTH: usize = 90;
 
+const DEFAULT_LIMIT: u32 = 100;
+
 #[derive(Args, Clone, Copy, Debug)]
 pub struct DlqCampaignsArgs {
-    /// Maximum number of errors to show
-    #[arg(
-        long,
-        value_name = "N",
-        default_value_t = 100,
-        value_parser = clap::value_parser!(u16).range(1..=10_000)
-    )]
-    limit: u16,
+    /// Maximum number of errors to show [default: 100, or all for csv, ndjson and ids]
+    #[arg(long, value_name = "N", value_parser = at_least(1_u32))]
+    limit: Option<u32>,
 }
 
 struct ServiceCohorts {
@@ -41,8 +39,10 @@ impl DlqCampaignsArgs {
     /// Lists the campaigns, latest first, and the errors that have held dead letters but no
     /// campaign.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        let format = context.console.layout().format;
+        let shown = self.limit.unwrap_or(format.default_limit(DEFAULT_LIMIT));
         // One more row shows whether the list is complete.
-        let limit = i64::from(self.limit) + 1;
+        let limit = i64::from(shown) + 1;
         let services = context
             .store
             .read_each(async |tx| {
@@ -69,11 +69,10 @@ impl DlqCampaignsArgs {
                 unsupported_services.push(service);
                 continue;
             };
-            if cohorts.len() > usize::from(self.limit) {
+            if cohorts.len() > shown as usize {
                 cohorts.pop();
-                let shown = self.limit;
                 context.console.warn(&format!(
-                    "showing only the first {shown}. Use --limit 10000 to list them all."
+                    "showing only the first {shown}. Use a higher --limit to list more."
                 ));
             }
 

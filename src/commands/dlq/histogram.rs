@@ -11,7 +11,6 @@ use crate::domain::histogram::{
     HistogramBuilder, HistogramGroup, HistogramOrder, RowHistogram, age_bucket_name,
 };
 use crate::domain::signature::SignatureCache;
-use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::suggested_filter::FilterFlag;
@@ -44,13 +43,14 @@ enum DeadLetterGroupBy {
     Reason,
     /// Message type
     Type,
-    /// Recovery status
+    /// Status
     Status,
     /// Generation of the service that dead-lettered the message
     Generation,
     /// Time since the message was dead-lettered
     Age,
-    /// Error signature
+    /// Group of errors
+    #[value(name = "group", alias = "signature")]
     Signature,
     /// Stream
     Stream,
@@ -66,7 +66,7 @@ impl DeadLetterGroupBy {
             key: match self {
                 Self::Reason => HistogramKey::Titled("Failure reason"),
                 Self::Type => HistogramKey::MessageType,
-                Self::Status => HistogramKey::Titled("Recovery status"),
+                Self::Status => HistogramKey::Titled("Status"),
                 Self::Generation => HistogramKey::Titled("Build"),
                 Self::Age => HistogramKey::Titled("Age"),
                 Self::Signature => HistogramKey::Signature,
@@ -117,9 +117,6 @@ impl DeadLetterGroupBy {
             Self::Reason => key
                 .parse()
                 .map_or(key, |number| FailureReason::from_i32(number).to_string()),
-            Self::Status => key
-                .parse()
-                .map_or(key, |number| RecoveryStatus::from_i32(number).to_string()),
             Self::Age => key
                 .parse()
                 .map_or(key, |bucket| age_bucket_name(bucket).to_owned()),
@@ -129,14 +126,15 @@ impl DeadLetterGroupBy {
 }
 
 impl DlqHistogramArgs {
-    /// Counts dead letters, including recovered ones unless the filter excludes them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let list_command = GroupListCommand {
             command: "dlq list",
             filter: self.filter.to_suggestion(),
             flag: self.by.flag(),
         };
-        let filter = self.filter.into_filter(&context.settings)?;
+        let requested = self.filter.into_filter(&context.settings)?;
+        let filter = requested.clone().open_by_default();
+        let limit = self.groups.limit(context.console.layout());
 
         let mut seen_schemas = BTreeSet::new();
         let histograms = context
@@ -147,7 +145,7 @@ impl DlqHistogramArgs {
                 if !seen_schemas.insert(schema.clone()) {
                     return Ok(None);
                 }
-                let histogram = read_histogram(tx, &filter, self.by, self.groups.limit()).await?;
+                let histogram = read_histogram(tx, &filter, self.by, limit).await?;
                 Ok(Some((schema, histogram)))
             })
             .await?;
@@ -163,6 +161,9 @@ impl DlqHistogramArgs {
             &list_command,
         )?;
         totals::print(context, &filter, known).await?;
+        if requested.statuses.is_empty() {
+            totals::mention_closed(context, &requested).await?;
+        }
         Ok(status)
     }
 }
@@ -246,7 +247,6 @@ fn to_histogram_group(
         example,
         count: counted.count,
         needs_decision: Some(counted.needs_decision),
-        held_until_deploy: counted.held_until_deploy,
         oldest: counted.oldest,
         newest: counted.newest,
     }
@@ -254,5 +254,6 @@ fn to_histogram_group(
 
 pub static KIND: ReportKind<InService<HistogramBar>> = histogram::report_kind(
     "dead-letter-histogram",
+    2,
     "Dead letters that share a value of the grouped field",
 );

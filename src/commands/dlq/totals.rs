@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::base::text::counted;
-use crate::domain::dead_letter_state::DeadLetterTotals;
+use crate::domain::dead_letter_status::DeadLetterTotals;
 use crate::domain::filter::DeadLetterFilter;
+use crate::domain::status_filter::StatusFilter;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::Store;
@@ -16,7 +17,7 @@ const MAX_ROWS_TO_COUNT: i64 = 50_000;
 /// Statistics lag behind a sudden flood, so a table can be much larger than its estimate.
 const COUNT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The counts that a report already has, for when it would be slow to count each state.
+/// The counts that a report already has, for when it would be slow to count each status.
 #[derive(Clone, Copy)]
 pub(super) struct DecisionCounts {
     pub total: i64,
@@ -41,7 +42,7 @@ impl DecisionCounts {
     }
 }
 
-/// Tells people how many of the matching dead letters are in each state.
+/// Tells people how many of the matching dead letters have each status.
 pub(super) async fn print(
     context: &mut Context<'_>,
     filter: &DeadLetterFilter,
@@ -52,6 +53,7 @@ pub(super) async fn print(
     }
 
     let sentence = match (count_if_cheap(&mut context.store, filter).await?, known) {
+        (Some(totals), _) if totals.total() == 0 => return Ok(()),
         (Some(totals), _) => totals.describe(),
         (None, Some(known)) if context.store.omissions().is_empty() => known.describe(),
         (None, Some(known)) if known.needs_decision > 0 => {
@@ -68,8 +70,32 @@ pub(super) async fn print(
     Ok(())
 }
 
-/// Counts the matching dead letters in each state. Returns `None` if that would be slow, or if
-/// there are none.
+/// Tells people about the closed dead letters, which a filter without a status has left out.
+pub(super) async fn mention_closed(
+    context: &mut Context<'_>,
+    filter: &DeadLetterFilter,
+) -> Result<()> {
+    if !context.console.layout().shows_screen() {
+        return Ok(());
+    }
+
+    let closed = DeadLetterFilter {
+        statuses: vec![StatusFilter::Closed],
+        ..filter.clone()
+    };
+    let totals = count_if_cheap(&mut context.store, &closed).await?;
+    let subject = match totals.map(DeadLetterTotals::total) {
+        Some(0) => return Ok(()),
+        Some(count) => counted(count, "closed dead letter is", "closed dead letters are"),
+        None => "Closed dead letters are".to_owned(),
+    };
+    context
+        .console
+        .note(&format!("{subject} left out. See --status closed."));
+    Ok(())
+}
+
+/// Counts the matching dead letters with each status. Returns `None` if that would be slow.
 pub(super) async fn count_if_cheap(
     store: &mut Store,
     filter: &DeadLetterFilter,
@@ -86,14 +112,14 @@ pub(super) async fn count_if_cheap(
             // In era B, every service of the database reads the same table.
             if seen_schemas.insert(tx.capabilities().dead_letter_schema().to_owned()) {
                 tx.set_timeout(COUNT_TIMEOUT).await?;
-                totals.merge(counts::count_states(tx, filter).await?);
+                totals.merge(counts::count_statuses(tx, filter).await?);
             }
             Ok(())
         })
         .await;
 
     match outcome {
-        Ok(_) => Ok((totals.total() > 0).then_some(totals)),
+        Ok(_) => Ok(Some(totals)),
         Err(error) if error.status() == ExitStatus::Timeout => Ok(None),
         Err(error) => Err(error),
     }

@@ -24,7 +24,7 @@ pub(super) async fn check(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
 
     let service = tx.capabilities().service.as_str();
     let export =
-        command!("dlq export --status recovered --table inbox --table broker --to saved.ndjson");
+        command!("dlq export --status requeued --table inbox --table broker --to saved.ndjson");
     let finding = DoctorFinding::warning(CHECK, text)
         .with_remedy(
             "before Whizbang 0.2626, the service retries an event as a command. Upgrade it, and \

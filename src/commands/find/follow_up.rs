@@ -106,6 +106,9 @@ impl HitGroup {
         };
 
         let inspect = match filter {
+            Some(filter) if !self.states.iter().copied().any(is_open_letter) => {
+                command!("dlq list{filter} --status closed")
+            }
             Some(filter) => command!("dlq list{filter}"),
             None => command!("dlq show {ids}"),
         };

@@ -13,8 +13,7 @@ use crate::base::instant::Instant;
 use crate::changes::verbs::replay::ReplayPreview;
 use crate::commands::dlq::show::LetterAdvice;
 use crate::commands::stream::blocked::queue::deliberate_park;
-use crate::domain::dead_letter::NextRecovery;
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::diagnosis::LaneDiagnosis;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
@@ -70,7 +69,7 @@ pub(super) enum GroupKind {
 /// The state of a row as people see it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum HitState {
-    DeadLetter(DeadLetterState),
+    DeadLetter(DeadLetterStatus),
     /// A dead letter whose retry has been due for more than a day.
     Overdue,
     /// A dead letter that the service closed without running it.
@@ -161,17 +160,20 @@ async fn read_dead_letter_statuses(
 
     let mut statuses = BTreeMap::new();
     for letter in &letters {
-        let (name, state) = if never_ran.contains(&letter.dead_letter_id) {
-            ("never ran", HitState::NeverRan)
+        let state = if never_ran.contains(&letter.dead_letter_id) {
+            HitState::NeverRan
         } else if edited.contains(&letter.dead_letter_id) {
-            (letter.next_recovery.label(), HitState::Edited)
+            HitState::Edited
         } else if letter.overdue_since.is_some() {
-            (letter.next_recovery.label(), HitState::Overdue)
+            HitState::Overdue
         } else {
-            let state = HitState::DeadLetter(letter.state);
-            (letter.next_recovery.label(), state)
+            HitState::DeadLetter(letter.status)
         };
-        let dead_since = if letter.state.is_closed() {
+        let name = match state {
+            HitState::NeverRan => "never ran",
+            _ => letter.status.name(),
+        };
+        let dead_since = if letter.status.is_closed() {
             None
         } else {
             first_times.get(&letter.source_id).copied()
@@ -459,9 +461,7 @@ impl HitGroup {
             [tenant] => format!(", tenant {tenant}"),
             many => format!(", {} tenants", many.len()),
         };
-        let status = self
-            .status()?
-            .replace(NextRecovery::Service(None).label(), "to be retried");
+        let status = self.status()?;
 
         Some(format!(
             "{types}{tenants}, {status} (matched {})",

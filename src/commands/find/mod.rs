@@ -28,7 +28,7 @@ use crate::domain::text_search::ContentSearch;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::{SuggestedCommand, command, quote};
-use crate::output::format::{Column, InService, ReportKind, ReportShape, Summary};
+use crate::output::format::{Column, Format, InService, ReportKind, ReportShape, Summary};
 use crate::reporting::answer::show_answer;
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -166,6 +166,13 @@ impl FindArgs {
                 .flat_map(HitGroup::hits)
                 .filter_map(|hit| hit.stream_id);
             sagas = sagas::find(context, query.phrase.text(), streams.collect()).await;
+        }
+        let mut groups = results.iter().flat_map(|it| &it.groups);
+        if context.console.layout().format == Format::Ids && groups.any(|it| it.hits().len() > 1) {
+            context.console.warn(
+                "`find` prints only the first id of each place. For all ids, use `dlq list` or \
+                 `poison list` with a filter",
+            );
         }
         self.print(context, &query, results, sagas)
     }
@@ -487,7 +494,7 @@ pub struct SearchLine {
 
 pub static KIND: ReportKind<InService<SearchLine>> = ReportKind {
     name: "found",
-    version: 1,
+    version: 2,
     doc: "Rows from one source that match the text in the same field",
     columns: &[
         InService::SERVICE,

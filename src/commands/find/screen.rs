@@ -10,7 +10,7 @@ use crate::base::ids::IdSpace;
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::commands::stream::blocked::queue::{describe_backlog, describe_lane, subject_entry};
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::filter::SHORTENED_ERRORS_HINT;
 use crate::domain::text_search::ContentSearch;
@@ -272,7 +272,7 @@ fn group_entry(line: &Line, names_field: bool, layout: &Layout) -> Option<Entry>
         return None;
     };
     let count = group.hits().len();
-    let states = count_states(&group.states, layout);
+    let states = count_states(&group.states);
 
     let (kind, mut description) = match place.table() {
         None if *place == SearchPlace::Events => ("stored", "in the event store".to_owned()),
@@ -342,13 +342,7 @@ fn describe_wait(group: &HitGroup, layout: &Layout) -> String {
 }
 
 /// Counts the hits in each state, most frequent first.
-fn count_states(states: &[HitState], layout: &Layout) -> Vec<(usize, String)> {
-    if let [HitState::DeadLetter(DeadLetterState::WillBeRetried(Some(at)))] = states
-        && *at > layout.now
-    {
-        return vec![(1, format!("retry {}", layout.format_due(*at)))];
-    }
-
+fn count_states(states: &[HitState]) -> Vec<(usize, String)> {
     let mut counts: Vec<(usize, HitState)> = Vec::new();
     for &state in states {
         match counts
@@ -381,9 +375,8 @@ fn list_states(states: &[(usize, String)]) -> String {
 /// The words that follow a count of rows in this state.
 pub(super) fn name_state(state: HitState, count: usize) -> &'static str {
     match state {
-        HitState::DeadLetter(DeadLetterState::NeedsDecision) if count > 1 => "need a decision",
-        HitState::DeadLetter(DeadLetterState::WillBeRetried(_)) => "will be retried",
-        HitState::DeadLetter(state) => state.label(),
+        HitState::DeadLetter(DeadLetterStatus::NeedsDecision) if count > 1 => "need a decision",
+        HitState::DeadLetter(status) => status.in_prose(),
         HitState::Overdue => "overdue for a retry",
         HitState::Edited => "replaced by an edited copy",
         HitState::NeverRan => "closed without running",
@@ -399,7 +392,7 @@ fn urgency(states: &[HitState]) -> Option<Tone> {
     let needs_attention = |state: &HitState| {
         matches!(
             state,
-            HitState::DeadLetter(DeadLetterState::NeedsDecision)
+            HitState::DeadLetter(DeadLetterStatus::NeedsDecision)
                 | HitState::Overdue
                 | HitState::Queued(WorkState::Parked)
                 | HitState::Failing

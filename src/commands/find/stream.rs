@@ -73,7 +73,7 @@ fn to_hit(content: &EntryContent, stream: Uuid) -> Option<(SearchPlace, SearchHi
     };
 
     match content {
-        EntryContent::DeadLetter(letter) if !letter.state.is_closed() => {
+        EntryContent::DeadLetter(letter) if !letter.status.is_closed() => {
             let name = Some(letter.subject_name());
             let error = letter.error_text.clone();
             let hit = hit(letter.dead_letter_id, name, letter.dead_lettered_at, error);

@@ -11,7 +11,7 @@ use super::screen::{Line, name_state};
 use crate::base::instant::Instant;
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::work_row::WorkState;
 use crate::output::format::{Entry, Layout, Screen, Text, Tone, short_type};
@@ -236,7 +236,7 @@ fn is_edited(state: HitState) -> bool {
 fn is_lost(state: HitState) -> bool {
     matches!(
         state,
-        HitState::DeadLetter(DeadLetterState::GivenUp) | HitState::NeverRan
+        HitState::DeadLetter(DeadLetterStatus::GivenUp) | HitState::NeverRan
     )
 }
 
@@ -258,7 +258,7 @@ impl Moment<'_> {
 
     fn needs_person(&self) -> bool {
         match self.state {
-            HitState::DeadLetter(DeadLetterState::WillBeRetried(_)) => false,
+            HitState::DeadLetter(DeadLetterStatus::WillBeRetried) => false,
             state => is_open_letter(state) || is_parked(state),
         }
     }

@@ -5,7 +5,7 @@ use crate::base::ids::IdSpace;
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::error_text::describe_earlier_loss;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
@@ -119,7 +119,7 @@ fn list_places(message: &InService<MessageDetails>, layout: &Layout) -> Vec<Plac
         .map(|(row, outlook)| queue_place(row, outlook, &message.service));
     let letters = trace
         .unrecovered_dead_letters()
-        .map(|letter| dead_letter_place(letter, letter.state, &message.service, layout));
+        .map(|letter| dead_letter_place(letter, &message.service, layout));
 
     let mut places: Vec<PlaceDescription> = queues.chain(letters).collect();
     places.sort_by_key(|place| place.urgency);
@@ -164,25 +164,20 @@ fn queue_place(row: &WorkRow, outlook: QueueOutlook, service: &str) -> PlaceDesc
     }
 }
 
-fn dead_letter_place(
-    letter: &DeadLetter,
-    state: DeadLetterState,
-    service: &str,
-    layout: &Layout,
-) -> PlaceDescription {
-    let (urgency, forecast) = match state {
-        DeadLetterState::NeedsDecision => (
+fn dead_letter_place(letter: &DeadLetter, service: &str, layout: &Layout) -> PlaceDescription {
+    let (urgency, forecast) = match letter.status {
+        DeadLetterStatus::NeedsDecision => (
             PlaceUrgency::NeedsOperator,
             "It needs a decision.".to_owned(),
         ),
-        DeadLetterState::WillBeRetried(_) if letter.overdue_since.is_some() => (
+        DeadLetterStatus::WillBeRetried if letter.overdue_since.is_some() => (
             PlaceUrgency::NeedsOperator,
             letter
                 .describe_overdue_retry(layout.now)
                 .unwrap_or_default(),
         ),
-        DeadLetterState::WillBeRetried(at) => {
-            let when = match at.filter(|at| *at > layout.now) {
+        DeadLetterStatus::WillBeRetried => {
+            let when = match letter.next_recovery_at.filter(|at| *at > layout.now) {
                 Some(at) => layout.format_due(at),
                 None => AT_NEXT_SCAN.to_owned(),
             };
@@ -191,22 +186,20 @@ fn dead_letter_place(
                 format!("The service will retry it {when}."),
             )
         }
-        DeadLetterState::HeldUntilDeploy => (
+        DeadLetterStatus::OnHold if letter.is_held_until_deploy() => (
             PlaceUrgency::Failed,
-            "It is held until the next deploy.".to_owned(),
+            "It is on hold until the next deploy.".to_owned(),
         ),
-        DeadLetterState::OnHold => (
+        DeadLetterStatus::OnHold => (
             PlaceUrgency::Failed,
             "It is on hold until someone replays it or gives it up.".to_owned(),
         ),
-        DeadLetterState::Promoted => (
+        DeadLetterStatus::Promoted => (
             PlaceUrgency::Failed,
             "It was promoted, and waits until someone replays it or gives it up.".to_owned(),
         ),
-        DeadLetterState::Requeued | DeadLetterState::Replaced => {
-            (PlaceUrgency::Settled, "It has been requeued.".to_owned())
-        }
-        DeadLetterState::GivenUp => (PlaceUrgency::Settled, "It has been given up.".to_owned()),
+        DeadLetterStatus::Requeued => (PlaceUrgency::Settled, "It has been requeued.".to_owned()),
+        DeadLetterStatus::GivenUp => (PlaceUrgency::Settled, "It has been given up.".to_owned()),
     };
 
     let id = letter.dead_letter_id;

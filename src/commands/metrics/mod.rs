@@ -14,7 +14,6 @@ use self::samples::OTHER_LABEL;
 use crate::base::message_type::MessageType;
 use crate::domain::cause::CountsByValue;
 use crate::domain::filter::DeadLetterFilter;
-use crate::domain::status_filter::StatusFilter;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::health::CheckOptions;
@@ -226,10 +225,7 @@ impl MetricsArgs {
     }
 
     async fn count_types(&self, tx: &mut ReadTx<'_>) -> Result<TypeCounts> {
-        let filter = DeadLetterFilter {
-            statuses: StatusFilter::OPEN.to_vec(),
-            ..DeadLetterFilter::default()
-        };
+        let filter = DeadLetterFilter::default().open_by_default();
 
         let mut types = CountsByValue::default();
         let mut names = CountsByValue::default();

@@ -159,12 +159,8 @@ fn expose_dead_letters(out: &mut Exposition, service: MetricLabel<'_>, vitals: &
         return;
     };
 
-    let by_status = totals.by_status();
     for status in RECOVERY_STATUSES {
-        let count = by_status
-            .iter()
-            .find(|total| total.status == status)
-            .map_or(0, |total| total.count);
+        let count = totals.count_with_recovery_status(status);
         let labels = [service, ("status", &status.to_string())];
         out.add_count("whizbang_dead_letters", &labels, count);
     }

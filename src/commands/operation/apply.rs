@@ -204,7 +204,7 @@ impl OperationApplyArgs {
             spec,
             self.chunk,
             run.pace,
-            &[],
+            bulk::RunReporting::default(),
         )
         .await?;
         if spec.action == ChangeAction::Replay {

@@ -12,6 +12,7 @@ use crate::error::Result;
 use crate::health::attention;
 use crate::health::vitals::{DiagnosedLane, ServiceVitals};
 use crate::output::format::{Column, Field, Format, NestedRows, ReportKind, ReportShape, Summary};
+use crate::reporting::status_fields::STATUS;
 use crate::session::context::Context;
 use crate::store::service::dead_letters::totals::StatusCount;
 use crate::store::service::work_rows::overview::WorkCounts;
@@ -192,8 +193,7 @@ const WORK_TABLE_COLUMNS: &[Field<OverviewTableRow>] = &[
 ];
 
 const DEAD_LETTER_COLUMNS: &[Field<StatusCount>] = &[
-    Column::new("status", "pending, recovering, held, recovered or given-up")
-        .with_cell(|row| row.status.to_string().into()),
+    STATUS.with_cell(|row| row.status.name().into()),
     Column::new("count", "dead letters")
         .align_right()
         .with_cell(|row| row.count.into()),
@@ -250,7 +250,7 @@ const STREAM_COLUMNS: &[Field<DiagnosedLane>] = &[
 
 pub static KIND: ReportKind<ServiceVitals> = ReportKind {
     name: "overview",
-    version: 1,
+    version: 2,
     doc: "The status of one service",
     columns: &[
         Column::service().with_cell(|vitals| vitals.service.clone().into()),

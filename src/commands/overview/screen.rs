@@ -268,17 +268,14 @@ fn describe_postponed(service: &ServiceVitals, layout: &Layout) -> Vec<String> {
         sentences.push(as_sentence(&format!(
             "{at_least}{dead_letters} {state}, the oldest from {oldest}"
         )));
-        if attention::list_items(&service.check_results).is_empty() {
-            let list = command!("dlq list --status on-hold").for_service(service.service.as_str());
+        let list = attention::suggest_held_list(totals).for_service(service.service.as_str());
+        let until_deploy = attention::describe_holds_until_deploy(totals);
+        if !until_deploy.is_empty() {
+            sentences.push(format!("See {list}."));
+            sentences.extend(until_deploy);
+        } else if attention::list_items(&service.check_results).is_empty() {
             sentences.push(format!("They won't run until someone decides. See {list}."));
         }
-    }
-
-    if let Some((held, caveat)) = attention::describe_holds_until_deploy(service) {
-        let list = command!("dlq list --status held-until-deploy");
-        let list = list.for_service(service.service.as_str());
-        sentences.push(format!("{} See {list}.", as_sentence(&held)));
-        sentences.extend(caveat);
     }
 
     sentences.extend(attention::describe_postponed_sagas(service).map(|text| as_sentence(&text)));

@@ -49,7 +49,8 @@ enum PoisonGroupBy {
     Tenant,
     /// Time since the row was stored
     Age,
-    /// Error signature
+    /// Group of errors
+    #[value(name = "group", alias = "signature")]
     Signature,
 }
 
@@ -134,7 +135,7 @@ impl PoisonHistogramArgs {
         };
         let flags = &list_command.filter;
         let filter = self.filter.into_filter(&context.settings)?;
-        let limit = self.groups.limit() as usize;
+        let limit = self.groups.limit(context.console.layout()) as usize;
         let histograms = context
             .store
             .read_each(async |tx| {
@@ -207,11 +208,10 @@ fn to_histogram_group(
         example,
         count: counted.count,
         needs_decision: None,
-        held_until_deploy: 0,
         oldest: Some(counted.oldest),
         newest: Some(counted.newest),
     }
 }
 
 pub static KIND: ReportKind<InService<HistogramBar>> =
-    histogram::report_kind("poison-histogram", "A group of failed work rows");
+    histogram::report_kind("poison-histogram", 1, "A group of failed work rows");

@@ -98,7 +98,6 @@ impl ReportArgs {
                 read_at,
                 window,
                 redactor,
-                shows_prose: options.shows_prose,
                 gaps: Vec::new(),
             };
             let mut incident = self
@@ -186,7 +185,6 @@ pub(super) struct IncidentReader<'r> {
     /// Redacts error texts. This must precede normalizing, which breaks up tokens and checksums.
     redactor: &'r Redactor,
     gaps: Vec<ReportGap>,
-    shows_prose: bool,
 }
 
 impl IncidentReader<'_> {
@@ -382,7 +380,6 @@ impl IncidentReader<'_> {
             error: normalize_error(&self.redactor.redact_text(&group.error.unwrap_or_default())),
             count: group.count,
             needs_decision: group.needs_decision,
-            held_until_deploy: group.held_until_deploy,
             first_seen: group.oldest,
             last_seen: group.newest,
             command: command!("dlq show {}", group.sample_id)
@@ -460,11 +457,7 @@ impl IncidentReader<'_> {
     /// Lists held dead letters, parked messages and acknowledged checks.
     async fn read_holds(&mut self, vitals: &Result<Vec<ServiceVitals>>) -> Vec<ReportedHold> {
         let service = self.service;
-        // The documented fields count a hold until a deploy among the problems instead.
-        let mut statuses = vec![StatusFilter::OnHold];
-        if self.shows_prose {
-            statuses.push(StatusFilter::HeldUntilDeploy);
-        }
+        let statuses = [StatusFilter::ON_HOLD, StatusFilter::PROMOTED];
 
         let held = self
             .read(ReportPart::OnHold, "the held dead letters", async |tx| {
@@ -534,7 +527,7 @@ impl IncidentReader<'_> {
                 check: need.result.name,
                 failed_messages: match need.result.name {
                     CheckName::DeadLetters => Some(FailedMessages::DeadLetters {
-                        status: StatusFilter::NeedsDecision,
+                        status: StatusFilter::NEEDS_DECISION,
                         within: None,
                     }),
                     _ => need.result.failed_messages,
@@ -553,11 +546,11 @@ fn describe_held_dead_letters(service: &str, hold: &Postponement, count: i64) ->
     let description = if hold.kind == PostponementKind::Promoted {
         format_count(count, "promoted message", "promoted messages")
     } else {
-        format_count(count, "held dead letter", "held dead letters")
+        format_count(count, "dead letter on hold", "dead letters on hold")
     };
     let status = match hold.kind {
-        PostponementKind::HeldUntilDeploy => StatusFilter::HeldUntilDeploy,
-        _ => StatusFilter::OnHold,
+        PostponementKind::Promoted => StatusFilter::PROMOTED,
+        _ => StatusFilter::ON_HOLD,
     };
     ReportedHold {
         description,

@@ -7,7 +7,7 @@ use crate::base::instant::Instant;
 use crate::base::time_window::{PeriodCounts, TimeWindow};
 use crate::domain::cause::FailedMessages;
 use crate::domain::change::ChangeAction;
-use crate::domain::dead_letter_state::DeadLetterTotals;
+use crate::domain::dead_letter_status::DeadLetterTotals;
 use crate::domain::operation::OperationState;
 use crate::domain::recorded::Recorded;
 use crate::domain::redact::Redactor;
@@ -70,7 +70,6 @@ pub struct ErrorGroup {
     pub error: String,
     pub count: i64,
     pub needs_decision: i64,
-    pub held_until_deploy: i64,
     pub first_seen: Instant,
     pub last_seen: Instant,
     pub command: String,

@@ -143,7 +143,7 @@ const ERROR_COLUMNS: &[Field<ErrorGroup>] = &[
     .with_cell(|row| row.signature.clone().into()),
     Column::new("count", "dead letters").with_cell(|row| row.count.into()),
     Column::new("needs_you", "how many of them need a decision")
-        .with_cell(|row| (row.needs_decision + row.held_until_deploy).into()),
+        .with_cell(|row| row.needs_decision.into()),
     Column::new("first_seen", "when the first was dead-lettered")
         .with_cell(|row| row.first_seen.into()),
     Column::new("last_seen", "when the latest was dead-lettered")
@@ -257,7 +257,7 @@ const GAP_COLUMNS: &[Field<ReportGap>] = &[
 
 pub static KIND: ReportKind<Incident> = ReportKind {
     name: "incident-report",
-    version: 1,
+    version: 2,
     doc: "What happened in one service during a period; unknown parts are null",
     columns: &[
         Column::new("service", "the service's schema").with_cell(|row| row.service.clone().into()),

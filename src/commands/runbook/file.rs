@@ -14,6 +14,7 @@ use crate::domain::runbook::{
     ConditionComparison, Runbook, RunbookStep, StepAccess, StepCondition,
 };
 use crate::error::{Error, Result};
+use crate::flags::filters::refuse_recorded_statuses;
 use crate::flags::global::GlobalArgs;
 use crate::input::limits::{MAX_REPORTED_ERRORS, MAX_SETTINGS_BYTES, read_file};
 use crate::invocation::suggest::command;
@@ -370,6 +371,7 @@ fn parse_command(
         .chain(run.iter().map(String::as_str));
     let (invocation, matches) = Invocation::parse(&mut program.clone(), argv)
         .map_err(|error| describe_clap_error(&error))?;
+    refuse_recorded_statuses(&matches).map_err(|error| describe_clap_error(&error))?;
     if matches.subcommand().is_none() {
         return Err("has an invalid command: no subcommand was given".to_owned());
     }

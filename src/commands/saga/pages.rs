@@ -91,7 +91,7 @@ impl<R> PageCollector<R> {
         Ok(Self {
             after,
             prefix: context.cursor_prefix(),
-            limit: page_args.limit(),
+            limit: page_args.limit(context.console.layout()),
             printed_limit: page_args.printed_limit(context.console.layout(), OTHER_SCREEN_LINES),
             is_requested: page_args.is_requested(),
             total: 0,

@@ -123,7 +123,10 @@ async fn read_stream(tx: &mut ReadTx<'_>, stream: Uuid) -> Result<(bool, u64)> {
         statuses: vec![StatusFilter::Undecided],
         ..DeadLetterFilter::default()
     };
-    Ok((is_parked, counts::count_states(tx, &filter).await?.total()))
+    Ok((
+        is_parked,
+        counts::count_statuses(tx, &filter).await?.total(),
+    ))
 }
 
 /// Resolves a stream id or a message id to the stream.

@@ -12,7 +12,7 @@ use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::base::text::counted;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
+use crate::domain::dead_letter_status::{DeadLetterStatus, DeadLetterTotals};
 use crate::domain::diagnosis::{
     ServiceCircumstances, WaitCause, WaitLabel, diagnose_row, is_blocking,
 };
@@ -25,7 +25,7 @@ use crate::output::format::{
     Cell, Column, ColumnSelection, Field, InService, PayloadSource, ReportKind, ReportShape,
     TimedStatus, Tone,
 };
-use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell};
+use crate::reporting::columns::{ERROR, MESSAGE, status_cell};
 use crate::reporting::error_cells::{error_cell, first_line_cell};
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
@@ -264,8 +264,8 @@ pub(in crate::commands) fn entry_status(
             }
         }
         Some(EntryContent::DeadLetter(dead_letter)) => EntryStatus {
-            state: format!("dead-letter-{}", dead_letter.recovery_status),
-            progress: Some(EntryProgress::DeadLetter(dead_letter.state)),
+            state: "dead-letter".to_owned(),
+            progress: Some(EntryProgress::DeadLetter(dead_letter.status)),
             next_at: dead_letter.next_recovery_at,
             blocks: false,
         },
@@ -295,7 +295,7 @@ enum EntryProgress {
     InLine,
     /// The message waits for a reason of its own.
     Waiting(WaitCause, WaitLabel),
-    DeadLetter(DeadLetterState),
+    DeadLetter(DeadLetterStatus),
 }
 
 impl ExplainedEntry {
@@ -309,7 +309,7 @@ impl ExplainedEntry {
             (Some(EntryProgress::Waiting(cause, label)), Some(EntryContent::Row(facts))) => {
                 wait_cell(facts, cause, *label)
             }
-            (Some(EntryProgress::DeadLetter(state)), _) => dead_letter_state_cell(*state),
+            (Some(EntryProgress::DeadLetter(status)), _) => status_cell(*status),
             _ => Cell::Absent("gone"),
         }
     }
@@ -400,6 +400,13 @@ impl ExplainedEntry {
             |dead_letter| &dead_letter.error_text,
         )?
         .as_deref()
+    }
+
+    fn dead_letter_status(&self) -> Option<DeadLetterStatus> {
+        match self.status.progress {
+            Some(EntryProgress::DeadLetter(status)) => Some(status),
+            _ => None,
+        }
     }
 
     fn state_cell(&self) -> Cell {
@@ -541,7 +548,7 @@ const TABLE: &[Field<InService<ExplainedEntry>>] = &[
 
 pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
     name: "stream-rows",
-    version: 1,
+    version: 2,
     doc: "One of a stream's messages or dead letters, in order",
     columns: &[
         InService::SERVICE,
@@ -563,7 +570,7 @@ pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
         Column::new(
             "state",
             "claimable (ready to run), blocked (waiting for an earlier message), done, refused (by \
-             its stream), a cause from stream-diagnosis, or dead-letter- followed by its status",
+             its stream), a cause from stream-diagnosis, or dead-letter",
         )
         .with_cell(|row| row.state_cell()),
         Column::new("blocks", "whether it blocks later messages")
@@ -619,6 +626,8 @@ pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
                 .and_then(|work_row| work_row.processed_at)
                 .into()
         }),
+        Column::new("status", "the status of a dead letter, as in `dlq list`")
+            .with_cell(|row| row.dead_letter_status().map(status_cell).into()),
     ],
     id: "message_id",
     shape: ReportShape::Table(TABLE),

@@ -198,7 +198,7 @@ impl HealthTopic {
         match (self, symptoms.stream_id) {
             (Self::EventBodies, _) => {
                 let id = symptoms.message_id.unwrap_or_default();
-                format!("promote {id} --table perspective --give-up")
+                format!("promote {id} --table projection --give-up")
             }
             (Self::Rewinds, Some(id)) => format!("stream blocked {id}"),
             _ => doctor_command(),

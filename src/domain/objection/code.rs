@@ -76,6 +76,7 @@ pub enum ObjectionCode {
     EventRemoved,
     #[strum(message = "Their events are stored, and can't be edited.")]
     EventStored,
+    /// Only stored audit records have this.
     #[strum(message = "The number of matches differs from --expect.")]
     Expectation,
     #[strum(message = "Their event flags are unknown, so they would be stored as ordinary events.")]

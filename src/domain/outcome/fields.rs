@@ -1,8 +1,7 @@
 //! Derives the documented values of the report fields for an outcome. They make fewer distinctions
 //! than an outcome does, so no rule may depend on them.
 
-use super::{Doubt, Evidence, Failure, Outcome, OutcomeLabel, Place, Run};
-use crate::domain::dead_letter_state::DeadLetterState;
+use super::{Doubt, Evidence, Failure, Outcome, Place, Run};
 
 /// The field `outcome` of `operation show --outcomes`, the worst first.
 #[derive(
@@ -54,24 +53,6 @@ impl Outcome {
             (Place::Queued | Place::Parked | Place::Blocked, Run::NotYet)
             | (_, Run::Failed(Failure::InQueue)) => Some(Evidence::Row),
             _ => Some(Evidence::DeadLetter),
-        }
-    }
-
-    /// The field `outcome` of `audit show --each`, which makes fewer distinctions than its screen.
-    pub fn outcome_field(self) -> &'static str {
-        use OutcomeLabel::{Applied, Gone, HandedToReceptors, MaybeDeleted, Sent};
-
-        let place = match self.place {
-            Place::DeadLetter(DeadLetterState::HeldUntilDeploy) => {
-                Place::DeadLetter(DeadLetterState::NeedsDecision)
-            }
-            Place::Blocked => Place::Queued,
-            place => place,
-        };
-        match (Self { place, ..self }).label() {
-            Sent | HandedToReceptors | Applied if self.evidence_field().is_some() => "ran",
-            Sent | HandedToReceptors | Applied | Gone | MaybeDeleted => "unknown",
-            label => label.words(),
         }
     }
 }

@@ -8,7 +8,7 @@ use super::{Doubt, Evidence, Failure, MessageOutcome, Outcome, Place, Run, Withd
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
 use crate::domain::change::ChangeAction;
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::incarnation::NEVER_RAN;
 use crate::domain::recorded::Recorded;
 use crate::domain::status::RecoveryStatus;
@@ -44,8 +44,8 @@ pub struct ChangedMessage {
 #[derive(Default)]
 pub struct LetterTraces {
     pub ordinal: i32,
-    /// The state of the newest, unless that was purged.
-    pub state: Option<String>,
+    /// The status of the newest, unless that was purged.
+    pub status: Option<String>,
     /// When the service is due to retry it, if that is in the future.
     pub due_at: Option<Instant>,
     /// Whether the newest was purged without having been requeued.
@@ -142,6 +142,7 @@ impl MessageHistory {
             latest_id: self.change.latest_id,
             outcome,
             due_at: self.row.due_at,
+            retry_at: self.letters.due_at,
             dead_letter_id: self.letters.new_letter_id,
             incarnations: self.letters.incarnations,
             error,
@@ -149,14 +150,14 @@ impl MessageHistory {
     }
 
     fn place(&self) -> Place {
-        let state = self.letters.state.clone();
-        match state.and_then(|name| DeadLetterState::try_from(name).ok()) {
+        let status = self.letters.status.as_deref();
+        match status.and_then(|name| name.parse().ok()) {
             _ if self.row.waits && self.row.is_parked => Place::Parked,
             _ if self.row.waits && self.row.is_behind_parked => Place::Blocked,
             _ if self.row.waits => Place::Queued,
             _ if self.letters.was_discarded => Place::Purged,
-            None | Some(DeadLetterState::Requeued | DeadLetterState::Replaced) => Place::Gone,
-            Some(state) => Place::DeadLetter(state.due_at(self.letters.due_at)),
+            None | Some(DeadLetterStatus::Requeued) => Place::Gone,
+            Some(status) => Place::DeadLetter(status),
         }
     }
 

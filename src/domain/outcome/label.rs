@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{Doubt, Outcome, Place, Run};
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::tables::WorkTable;
 
 /// What people are told about a message of an operation, the worst first.
@@ -34,21 +34,21 @@ pub enum OutcomeLabel {
 impl Outcome {
     /// Where a message is counts for more than how it got there, so that all operations on it agree.
     pub fn label(self) -> OutcomeLabel {
-        use DeadLetterState as State;
+        use DeadLetterStatus as Status;
         use Place::DeadLetter;
 
         match (self.place, self.run) {
             (Place::Purged, _) => OutcomeLabel::Deleted,
             (Place::Parked, _) => OutcomeLabel::Parked,
             (Place::Blocked, _) => OutcomeLabel::Blocked,
-            (DeadLetter(State::GivenUp), _) => OutcomeLabel::GivenUp,
-            (DeadLetter(State::OnHold | State::HeldUntilDeploy), _) => OutcomeLabel::OnHold,
-            (DeadLetter(State::Promoted), _) => OutcomeLabel::Promoted,
+            (DeadLetter(Status::GivenUp), _) => OutcomeLabel::GivenUp,
+            (DeadLetter(Status::OnHold), _) => OutcomeLabel::OnHold,
+            (DeadLetter(Status::Promoted), _) => OutcomeLabel::Promoted,
             (_, Run::Failed(_)) if self.was_let_run => OutcomeLabel::FailedAgain,
-            (Place::Queued, _) | (DeadLetter(State::WillBeRetried(_)), Run::NotYet) => {
+            (Place::Queued, _) | (DeadLetter(Status::WillBeRetried), Run::NotYet) => {
                 OutcomeLabel::Waiting
             }
-            (DeadLetter(State::WillBeRetried(_)), _) => OutcomeLabel::WillBeRetried,
+            (DeadLetter(Status::WillBeRetried), _) => OutcomeLabel::WillBeRetried,
             (DeadLetter(_), _) => OutcomeLabel::NeedsDecision,
             (Place::Gone, run) => label_without_place(run),
         }
@@ -71,22 +71,22 @@ fn label_without_place(run: Run) -> OutcomeLabel {
 }
 
 impl OutcomeLabel {
-    /// The words for a table.
-    pub const fn words(self) -> &'static str {
+    /// The words for a table or a report. Those of a dead letter are its status.
+    pub fn words(self) -> &'static str {
         match self {
             Self::FailedAgain => "failed again",
             Self::MaybeDeleted => "maybe deleted",
             Self::NotFound => "unknown",
             Self::Gone => "left the queue",
-            Self::NeedsDecision => "needs a decision",
-            Self::GivenUp => "given up",
+            Self::NeedsDecision => DeadLetterStatus::NeedsDecision.name(),
+            Self::GivenUp => DeadLetterStatus::GivenUp.name(),
             Self::Deleted => "deleted",
             Self::NotRequeued => "not requeued",
-            Self::OnHold => "on hold",
-            Self::Promoted => "promoted",
+            Self::OnHold => DeadLetterStatus::OnHold.name(),
+            Self::Promoted => DeadLetterStatus::Promoted.name(),
             Self::Parked => "parked",
             Self::Blocked => "blocked",
-            Self::WillBeRetried => "will be retried",
+            Self::WillBeRetried => DeadLetterStatus::WillBeRetried.name(),
             Self::Waiting => "waiting",
             Self::HandedToReceptors => "handed to receptors",
             Self::Sent => "sent",
@@ -112,7 +112,8 @@ impl OutcomeLabel {
 
     const fn predicate(self, count: usize) -> &'static str {
         let (one, many) = match self {
-            Self::FailedAgain | Self::WillBeRetried => return self.words(),
+            Self::FailedAgain => return "failed again",
+            Self::WillBeRetried => return "will be retried",
             Self::MaybeDeleted => return "left the queue but may not have run",
             Self::Gone => return "left the queue without a new failure",
             Self::NotFound => ("has an unknown outcome", "have an unknown outcome"),

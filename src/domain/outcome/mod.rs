@@ -12,7 +12,7 @@ use uuid::Uuid;
 pub use self::fields::MessageFate;
 pub use self::history::{ChangedMessage, LetterTraces, MessageHistory, RowTraces, ServiceRules};
 pub use self::label::OutcomeLabel;
-use super::dead_letter_state::DeadLetterState;
+use super::dead_letter_status::DeadLetterStatus;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
 
@@ -27,6 +27,8 @@ pub struct MessageOutcome {
     pub outcome: Outcome,
     /// When its row is due, if that is in the future.
     pub due_at: Option<Instant>,
+    /// When the service retries its dead letter, if that is in the future.
+    pub retry_at: Option<Instant>,
     /// The message's newest dead letter since the operation, unless that was purged.
     pub dead_letter_id: Option<Uuid>,
     /// The number of the message's dead letters since the operation.
@@ -51,8 +53,8 @@ pub enum Place {
     Parked,
     /// It is queued behind a message that is parked without an end.
     Blocked,
-    /// Its newest dead letter has this state, and wasn't requeued.
-    DeadLetter(DeadLetterState),
+    /// Its newest dead letter has this status, and wasn't requeued.
+    DeadLetter(DeadLetterStatus),
     /// Its newest dead letter was purged without having been requeued.
     Purged,
     Gone,
@@ -179,11 +181,11 @@ impl Outcome {
     pub fn progress(self) -> Progress {
         match (self.place, self.run) {
             (Place::Parked | Place::Blocked, _) => Progress::Stuck,
-            (Place::Queued | Place::DeadLetter(DeadLetterState::WillBeRetried(_)), Run::NotYet) => {
+            (Place::Queued | Place::DeadLetter(DeadLetterStatus::WillBeRetried), Run::NotYet) => {
                 Progress::Waiting
             }
             // The service's next scan may be hours away.
-            (Place::DeadLetter(DeadLetterState::WillBeRetried(_)), Run::NotRequeued) => {
+            (Place::DeadLetter(DeadLetterStatus::WillBeRetried), Run::NotRequeued) => {
                 Progress::Finished
             }
             (Place::DeadLetter(_), Run::NotRequeued) if self.was_let_run => Progress::Stuck,

@@ -339,7 +339,7 @@ fn defect_objections(facts: &ReplayFacts) -> Vec<Objection> {
 
     // What is missing here may exist in the service that owns the dead letter.
     if let Some(last) = objections.last_mut()
-        && !letter.state.is_closed()
+        && !letter.status.is_closed()
         && facts.choice.chosen.owner != DeadLetterOwner::Foreign
     {
         let give_up = command!("dlq give-up {}", letter.dead_letter_id);

@@ -12,7 +12,7 @@ use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::judgement::{ErrorCause, RuleBasis};
 use crate::domain::postponement::{PostponementKind, Postponer};
 use crate::domain::status::Disposition;
@@ -70,24 +70,22 @@ impl SagaMessageState {
     }
 
     pub fn of_dead_letter(letter: &DeadLetter, postponed_as: Option<PostponementKind>) -> Self {
-        match (letter.state, postponed_as) {
-            (DeadLetterState::GivenUp, _)
+        match (letter.status, postponed_as) {
+            (DeadLetterStatus::GivenUp, _)
                 if letter.disposition == Disposition::MARK_PERMANENTLY_FAILED =>
             {
                 Self::GivenUp
             }
-            (DeadLetterState::GivenUp, _) => Self::GivenUpByService,
-            (DeadLetterState::Requeued | DeadLetterState::Replaced, _)
-            | (_, Some(PostponementKind::Compensated)) => Self::Settled,
+            (DeadLetterStatus::GivenUp, _) => Self::GivenUpByService,
+            (DeadLetterStatus::Requeued, _) | (_, Some(PostponementKind::Compensated)) => {
+                Self::Settled
+            }
             (_, Some(kind)) => Self::Postponed(kind),
-            (
-                DeadLetterState::HeldUntilDeploy
-                | DeadLetterState::OnHold
-                | DeadLetterState::Promoted,
-                None,
-            ) => Self::Postponed(PostponementKind::Held),
-            (DeadLetterState::WillBeRetried(_), None) => Self::WillBeRetried,
-            (DeadLetterState::NeedsDecision, None) => Self::Undecided,
+            (DeadLetterStatus::OnHold | DeadLetterStatus::Promoted, None) => {
+                Self::Postponed(PostponementKind::Held)
+            }
+            (DeadLetterStatus::WillBeRetried, None) => Self::WillBeRetried,
+            (DeadLetterStatus::NeedsDecision, None) => Self::Undecided,
         }
     }
 }

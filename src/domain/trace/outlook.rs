@@ -291,7 +291,7 @@ impl MessageTrace {
         let id = row.message_id;
         let rows_with_id = self.work_rows.iter().filter(|other| other.message_id == id);
         let table = if rows_with_id.count() > 1 {
-            format!(" --table {}", row.table.name())
+            format!(" --table {}", row.table.queue_name())
         } else {
             String::new()
         };

@@ -3,7 +3,6 @@
 use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::duration;
 use crate::domain::check::MeasuredValue;
-use crate::domain::status_filter::StatusFilter;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::totals;
@@ -36,15 +35,13 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         period_suffix = format!(" in the last {within}");
     }
 
-    let is_for_screen = cache.options.is_human_readable && cache.options.shows_prose;
     let totals = cache.dead_letters(tx).await?;
     let total = totals.undecided_count();
-    let until_deploy = totals.held_until_deploy_count();
-    let to_decide = totals.needs_decision_count() + until_deploy;
+    let to_decide = totals.needs_decision_count();
 
     let open = counted(total, "open dead letter", "open dead letters");
     let share = match to_decide {
-        0 if total == 0 || totals.detached_count() + totals.overdue_count() > 0 => String::new(),
+        0 if total == 0 || totals.overdue_count() > 0 => String::new(),
         0 => ", which will be retried".to_owned(),
         1 if total == 1 => ", which needs a decision".to_owned(),
         _ if to_decide == total => ", which all need a decision".to_owned(),
@@ -64,12 +61,6 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         command,
     );
 
-    // A screen reports the holds until a deploy separately.
-    let (to_decide, status) = if is_for_screen && until_deploy > 0 {
-        (to_decide - until_deploy, StatusFilter::ToDecide)
-    } else {
-        (to_decide, StatusFilter::NeedsDecision)
-    };
     if to_decide == 0 {
         return Ok(reading);
     }
@@ -80,7 +71,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         "dead letters need a decision",
     );
     Ok(reading
-        .with_advice(advice, Some(&format!("dlq groups --status {status}")))
+        .with_advice(advice, Some("dlq groups --status needs-decision"))
         .with_short_command("dlq groups")
         .with_alert_text(message))
 }

@@ -204,7 +204,7 @@ async fn read_longest_wait(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Res
     } else {
         format!("{queue} messages have waited {waited}")
     };
-    let diagnose_command = format!("{EXPLAIN_OLDEST} --table {}", table.name());
+    let diagnose_command = format!("{EXPLAIN_OLDEST} --table {}", table.queue_name());
 
     let reading = CheckReading::new([value], message, COMMAND)
         .with_advice(&advice, Some(&diagnose_command))

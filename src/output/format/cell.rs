@@ -34,9 +34,9 @@ impl NestedRows {
 /// time column.
 #[derive(Clone, Copy, Debug)]
 pub struct TimedStatus {
-    /// The status in machine formats: `held-until-deploy`.
+    /// The status in machine formats: `claimable`.
     pub word: &'static str,
-    /// The status in a table: `held until deploy`.
+    /// The status in a table: `can run now`.
     pub label: &'static str,
     /// Shown after the word in a table. A past time is shown as `now`.
     pub at: Option<Instant>,

@@ -316,6 +316,7 @@ pub enum ColumnPriority {
 pub enum ColumnLookup {
     Verdict,
     Tenant,
+    Holder,
     ReplayPlan,
     ErrorActivity,
     SagaNeed,

@@ -32,7 +32,11 @@ pub fn write_record(
 
 /// Writes the id on its own line, or nothing if the row has no id.
 pub fn write_id(out: &mut dyn Write, cell: &Cell) -> io::Result<()> {
-    let id = json::to_plain_text(cell);
+    let id = match cell {
+        // A flag accepts this word, as `--group` does `none`.
+        Cell::Absent(word) => (*word).to_owned(),
+        cell => json::to_plain_text(cell),
+    };
     if id.is_empty() {
         return Ok(());
     }

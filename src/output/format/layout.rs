@@ -37,6 +37,17 @@ pub enum Format {
     Markdown,
 }
 
+impl Format {
+    /// How many rows a list has without `--limit`. Formats that have nothing but rows are complete,
+    /// because their readers couldn't tell that more follow.
+    pub fn default_limit(self, page_size: u32) -> u32 {
+        match self {
+            Self::Ndjson | Self::Csv | Self::Ids => u32::MAX,
+            Self::Table | Self::Json | Self::Markdown => page_size,
+        }
+    }
+}
+
 /// Everything a writer needs to know besides the rows.
 #[derive(Clone, Debug)]
 pub struct Layout {

@@ -14,7 +14,7 @@ use crate::flags::at_least::at_least;
 use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{
-    Cell, Column, Field, InService, NextStep, ReportKind, ReportShape, Summary,
+    Cell, Column, Field, InService, Layout, NextStep, ReportKind, ReportShape, Summary,
 };
 use crate::reporting::error_cells::group_error_cell;
 use crate::reporting::partial_reads::is_complete;
@@ -25,14 +25,15 @@ const DEFAULT_GROUP_LIMIT: u32 = 50;
 #[derive(Args, Clone, Copy, Debug)]
 #[command(next_help_heading = "Page")]
 pub struct GroupLimitArgs {
-    /// Maximum number of groups [default: 50]
+    /// Maximum number of groups [default: 50, or all for csv, ndjson and ids]
     #[arg(long, value_name = "N", value_parser = at_least(1_u32))]
     limit: Option<u32>,
 }
 
 impl GroupLimitArgs {
-    pub fn limit(self) -> u32 {
-        self.limit.unwrap_or(DEFAULT_GROUP_LIMIT)
+    pub fn limit(self, layout: &Layout) -> u32 {
+        self.limit
+            .unwrap_or_else(|| layout.format.default_limit(DEFAULT_GROUP_LIMIT))
     }
 
     pub fn is_given(self) -> bool {
@@ -74,11 +75,12 @@ pub enum HistogramKey {
 /// Defines the report of a histogram. `doc` describes one row.
 pub const fn report_kind(
     name: &'static str,
+    version: u32,
     doc: &'static str,
 ) -> ReportKind<InService<HistogramBar>> {
     ReportKind {
         name,
-        version: 1,
+        version,
         doc,
         columns: COLUMNS,
         id: "group",
@@ -118,14 +120,10 @@ const COLUMNS: &[Field<InService<HistogramBar>>] = &[
     .with_cell(|bar| group_error_cell(bar.group.example.as_deref())),
     Column::new(
         "needs_you",
-        "number of dead letters awaiting an operator's decision because the service won't recover \
-         them automatically",
+        "number of dead letters with the status needs-decision",
     )
     .align_right()
-    .with_cell(|bar| {
-        let held = bar.group.held_until_deploy;
-        bar.group.needs_decision.map(|count| count + held).into()
-    }),
+    .with_cell(|bar| bar.group.needs_decision.into()),
 ];
 
 const SUMMARY: &[(&str, &str)] = &[

@@ -47,7 +47,7 @@ columns!(ChangedMessage {
 
 columns!(LetterTraces {
     ordinal,
-    state,
+    status,
     due_at,
     was_discarded,
     incarnations,

@@ -63,7 +63,7 @@ async fn a_wrong_replay_is_traced_to_its_orders(db: TestDatabase) {
     };
     assert_eq!(
         list_affected(&db, &replay, "payload.OrderNumber,outcome,possibly_late"),
-        json!([row(0, "ran"), row(1, "failed again"), row(2, "waiting")])
+        json!([row(0, "sent"), row(1, "failed again"), row(2, "waiting")])
     );
 
     for command in ["audit", "operation"] {
@@ -84,7 +84,7 @@ async fn a_wrong_replay_is_traced_to_its_orders(db: TestDatabase) {
     let retry = change(&db, &format!("retry {}", messages[2]));
     let outcomes = |operation: &str| list_affected(&db, operation, "outcome");
     change(&db, &format!("dlq give-up {}", messages[1]));
-    assert_eq!(outcomes(&replay)[1]["outcome"], "given up");
+    assert_eq!(outcomes(&replay)[1]["outcome"], "given-up");
     assert_eq!(worker.claim(WorkTable::Outbox).await, [messages[2]]);
     worker.complete(WorkTable::Outbox, messages[2]).await;
     assert_eq!(outcomes(&retry)[0], outcomes(&replay)[2]);
@@ -123,14 +123,14 @@ async fn a_purge_does_not_change_what_happened(db: TestDatabase) {
 
     let purge = change(
         &db,
-        "dlq purge --older-than 0s --status recovered --status given-up",
+        "dlq purge --older-than 0s --status requeued --status given-up",
     );
     assert_eq!(count_outcomes(&db, &replay), before);
     assert_eq!(count_outcomes(&db, &give_up)["not_requeued"], 1);
     assert_eq!(count_outcomes(&db, &purge)["not_requeued"], 1);
     for operation in [&replay, &purge] {
         let affected = list_affected(&db, operation, "message_id,outcome");
-        for (message, outcome) in [(sent, "ran"), (failed, "deleted")] {
+        for (message, outcome) in [(sent, "sent"), (failed, "deleted")] {
             let row = json!({"message_id": message, "outcome": outcome});
             assert!(affected.as_array().unwrap().contains(&row), "{affected}");
         }
@@ -227,13 +227,13 @@ async fn an_operators_note_is_not_taken_for_a_discard(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, [message]);
     worker.complete(WorkTable::Outbox, message).await;
 
-    assert_eq!(list_affected(&db, &replay, "outcome")[0]["outcome"], "ran");
+    assert_eq!(list_affected(&db, &replay, "outcome")[0]["outcome"], "sent");
     let shown = run(&db, &format!("dlq show {letter} -o json")).json();
     assert_eq!(shown["data"][0]["never_ran"], Value::Null);
 }
 
 #[suite::test(any_era)]
-async fn an_outcome_without_evidence_is_unknown(db: TestDatabase) {
+async fn an_outcome_without_evidence_claims_no_success(db: TestDatabase) {
     let failed = Row::outbox().attempts(1).failed("TimeoutException");
     let message = db.insert(failed.scheduled_in("1m")).await;
     let outcome = |operation: &str| list_affected(&db, operation, "outcome")[0]["outcome"].clone();
@@ -246,7 +246,7 @@ async fn an_outcome_without_evidence_is_unknown(db: TestDatabase) {
     let retry = change(&db, &format!("retry {message}"));
     assert_eq!(outcome(&retry), "waiting");
     db.execute("DELETE FROM wh_outbox").await;
-    assert_eq!(outcome(&retry), "unknown");
+    assert_eq!(outcome(&retry), "left the queue");
 
     // A change that lets nothing run has the message's state now too.
     let message = db.insert(Row::outbox()).await;
@@ -254,7 +254,7 @@ async fn an_outcome_without_evidence_is_unknown(db: TestDatabase) {
     change(&db, &format!("promote {message} --generation whizbang/1"));
     assert_eq!(outcome(&park), "promoted");
     db.execute("DELETE FROM wh_dead_letters").await;
-    assert_eq!(outcome(&park), "unknown");
+    assert_eq!(outcome(&park), "left the queue");
 }
 
 #[suite::test(era(C))]
@@ -272,7 +272,7 @@ async fn a_large_change_is_abridged_but_can_be_listed_in_full(db: TestDatabase) 
     assert!(shown.next_steps()[1].ends_with("--each -o csv"));
     let csv = run(&db, &whole_list).expect_status(0).stdout;
     assert_eq!(
-        csv.lines().filter(|row| row.contains(",on hold,")).count(),
+        csv.lines().filter(|row| row.contains(",on-hold,")).count(),
         24
     );
 }

@@ -154,7 +154,8 @@ async fn no_suggested_replay_ends_a_colleagues_hold(db: TestDatabase) {
     let held = db.insert(letter()).await;
     db.insert(letter()).await;
     let suggests_replay = || {
-        let groups = Whizbang::new(&db).args(["dlq", "groups", "--status", "held"]);
+        let groups =
+            Whizbang::new(&db).args(["dlq", "groups", "--status", "needs-decision,on-hold"]);
         let groups = groups.run().expect_status(0);
         let steps = groups.next_steps();
         steps.iter().any(|step| step.starts_with("replay"))

@@ -126,14 +126,14 @@ async fn an_error_that_was_copied_from_a_list_does_not_look_absent(db: TestDatab
 }
 
 #[suite::test(era(EPlus))]
-async fn a_dry_run_does_not_count_an_unknown_id_as_a_match(db: TestDatabase) {
+async fn the_totals_say_how_many_ids_were_not_found(db: TestDatabase) {
     let known = db.insert(DeadLetter::outbox()).await;
     let unknown = Uuid::now_v7();
 
     let mut screens = Screens::new();
     for (line, totals) in [
-        (format!("replay {unknown}"), "replay: 0 matched"),
-        (format!("dlq hold {known} {unknown}"), "hold: 1 matched"),
+        (format!("replay {unknown}"), "replay: 1 id, 0"),
+        (format!("dlq hold {known} {unknown}"), "hold: 2 ids, 1"),
     ] {
         for flag in ["--dry-run", "--yes"] {
             let output = run(&db, &format!("{line} {flag}"));

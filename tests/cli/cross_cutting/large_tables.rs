@@ -210,7 +210,7 @@ async fn scripts_get_a_part_only_if_they_ask_and_changes_never() {
     )
     .expect_status(0);
     assert_eq!(
-        run(&db, "dlq groups --status held -o json").json()["summary"]["total"],
+        run(&db, "dlq groups --status on-hold -o json").json()["summary"]["total"],
         24
     );
 }

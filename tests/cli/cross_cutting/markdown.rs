@@ -104,7 +104,7 @@ async fn the_report_opens_with_what_is_open_and_on_hold() {
     );
 
     for parts in [
-        ["| 2 held dead letters | ann |", "| wait for the fix |"],
+        ["| 2 dead letters on hold | ann |", "| wait for the fix |"],
         ["| 1 parked message | bob |", "| ask finance |"],
     ] {
         assert!(

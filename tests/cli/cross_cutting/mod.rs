@@ -43,6 +43,7 @@ mod result_check;
 mod risks;
 mod roles;
 mod round_trips;
+mod script_answers;
 mod scripts;
 mod secrets;
 mod service_health;

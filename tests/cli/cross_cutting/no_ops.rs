@@ -39,12 +39,7 @@ async fn dead_letters_that_were_given_up_do_not_stop_a_recurring_replay(db: Test
     db.execute("UPDATE whizbang_operator.policy SET over_items = 50")
         .await;
 
-    for limit in [
-        &[][..],
-        &["--max-items", "1"],
-        &["--expect", "1"],
-        &["--expect", "121"],
-    ] {
+    for limit in [&[][..], &["--max-items", "1"], &["--expect", "1"]] {
         db.insert(DeadLetter::outbox_without_stream()).await;
         assert_eq!(
             matched_and_done(run_change(&db, &[&["replay", "--all"], limit].concat())),
@@ -57,7 +52,9 @@ async fn dead_letters_that_were_given_up_do_not_stop_a_recurring_replay(db: Test
     }
 
     db.insert(DeadLetter::outbox_without_stream()).await;
-    run_change(&db, &["replay", "--all", "--expect", "2"]).expect_status(6);
+    for count in ["2", "121"] {
+        run_change(&db, &["replay", "--all", "--expect", count]).expect_status(6);
+    }
 }
 
 #[suite::test(era(C))]
@@ -137,7 +134,7 @@ async fn a_row_that_is_parked_until_a_time_is_still_unparked(db: TestDatabase) {
     run_change(&db, &["park", &parked.to_string(), "--until", "+2h"]).expect_status(0);
 
     assert_eq!(
-        matched_and_done(run_change(&db, &["unpark", "--all", "--expect", "2"])),
+        matched_and_done(run_change(&db, &["unpark", "--all", "--expect", "1"])),
         json!([1, 1])
     );
 }

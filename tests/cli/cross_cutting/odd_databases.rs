@@ -212,7 +212,7 @@ async fn an_answer_survives_the_idle_session_timeout() {
     terminal.send_line("y");
     terminal.finish().expect_status(0);
 
-    assert_eq!(fetch_rows(&db, "dlq list --status held").len(), 1);
+    assert_eq!(fetch_rows(&db, "dlq list --status on-hold").len(), 1);
 }
 
 #[suite::test]

@@ -121,9 +121,12 @@ async fn a_list_says_if_only_closed_rows_have_failed_it(db: TestDatabase) {
 
     for are_closed in [false, true] {
         run("invariant check");
-        for list in ["dlq list", "finding list"] {
+        for (list, remark) in [
+            ("dlq list", "closed ones count"),
+            ("finding list", "add `--stat"),
+        ] {
             let list = run(&format!("{list} --fail-if-found")).expect_status(FOUND);
-            assert_eq!(list.stderr.contains("add `--stat"), are_closed, "{list:#?}");
+            assert_eq!(list.stderr.contains(remark), are_closed, "{list:#?}");
         }
         db.execute("DELETE FROM wh_outbox; UPDATE wh_dead_letters SET recovery_status = 4")
             .await;

@@ -155,7 +155,7 @@ async fn a_recovered_dead_letter_does_not_abandon_its_event(db: TestDatabase) {
     expect_done(&db, &["dlq", "restore", &purged]);
     assert_eq!(fetch_progress(&db).await, before);
 
-    let exported = export_and_delete(&db, &["--status", "recovered"]).await;
+    let exported = export_and_delete(&db, &["--status", "requeued"]).await;
     import(&db, &exported, &[]).expect_status(0);
     assert_eq!(fetch_progress(&db).await, before);
 }

@@ -271,8 +271,17 @@ async fn a_missing_grant_is_one_problem_and_hides_nothing_silently() {
     let saga = run_as("reader", "saga show 2000e4d7").expect_status(0);
     saga.assert_stderr_contains("can't read the audit log");
 
-    let replaced = run(&demo, "dlq list --status replaced --limit 1 -o ids").stdout;
-    run_as("reader", &format!("dlq show {}", replaced.trim())).expect_status(0);
+    let requeued = run(
+        &demo,
+        "dlq list --status requeued --columns dead_letter_id,replaced_by -o csv",
+    )
+    .stdout;
+    let replaced = requeued
+        .lines()
+        .skip(1)
+        .find(|line| !line.trim().ends_with(','));
+    let (replaced, _) = replaced.unwrap().split_once(',').unwrap();
+    run_as("reader", &format!("dlq show {replaced}")).expect_status(0);
 }
 
 #[suite::test]

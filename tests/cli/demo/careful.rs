@@ -81,7 +81,7 @@ fn a_dry_run_names_the_flags_that_replay_only_what_is_safe() {
 }
 
 #[suite::test]
-fn a_promoted_message_is_not_called_on_hold_but_that_status_still_selects_it() {
+fn a_promoted_message_is_not_on_hold() {
     let demo = start();
     let list = |status| {
         demo.run_on_profile(&["dlq", "list", "--status", status, "-o", "ids"])
@@ -102,7 +102,7 @@ fn a_promoted_message_is_not_called_on_hold_but_that_status_still_selects_it() {
     .expect_status(0);
 
     assert_eq!(list("promoted").lines().count(), 1);
-    assert_eq!(list("on-hold").lines().count(), 3);
+    assert_eq!(list("on-hold").lines().count(), 2);
     let screen = on_terminal(&demo, "dlq list --status promoted");
     assert!(!screen.stdout.contains("on hold"), "{screen:?}");
 }

@@ -593,7 +593,7 @@ fn the_dead_letters_that_died_once_replay_without_a_flag() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
 
-    let list = "dlq list --table outbox --status pending -o ids";
+    let list = "dlq list --table outbox --status will-be-retried -o ids";
     let list: Vec<&str> = list.split(' ').collect();
     let pending = demo.run_on_profile(&list).expect_status(0).stdout;
     assert_eq!(pending.lines().count(), 6);

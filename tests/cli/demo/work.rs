@@ -21,7 +21,7 @@ fn no_command_waits_for_a_worker_that_is_not_running() {
 
     demo.run(&["demo", "start", "--fresh"]).expect_status(0);
     let canary = run(
-        "replay --cause transient --status pending --table outbox --canary 2 --reason back --yes",
+        "replay --cause transient --status will-be-retried --table outbox --canary 2 --reason back --yes",
     );
     canary.assert_stderr_contains("canary: no message failed");
 }

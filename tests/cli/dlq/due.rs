@@ -170,7 +170,7 @@ async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
         ["--table", "outbox"],
         ["--failure-reason", "throttled"],
         ["--type", "Shop.Bill*"],
-        ["--status", "pending"],
+        ["--status", "will-be-retried"],
         ["--error-contains", "timed out"],
         ["--signature", &signature],
         ["--older-than", "1h"],
@@ -185,9 +185,9 @@ async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
     } else {
         vec![other.to_string()]
     };
-    assert_eq!(due(&["--status", "recovering"]), began);
+    assert_eq!(due(&["--status", "needs-decision"]), began);
 
-    let never = run(&db, &["dlq", "due", "--status", "held"]).expect_status(2);
+    let never = run(&db, &["dlq", "due", "--status", "on-hold"]).expect_status(2);
     screens.add(&never);
 }
 

@@ -90,7 +90,7 @@ async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDataba
         1
     );
 
-    let refused = run(&db, &["--work", "--status", "held"]).expect_status(2);
+    let refused = run(&db, &["--work", "--status", "on-hold"]).expect_status(2);
     screens.add(&refused);
 }
 
@@ -213,7 +213,7 @@ async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: T
     // letters.
     for filter in [
         &[][..],
-        &["--status", "pending"],
+        &["--status", "undecided"],
         &["--generation", "2.0"],
         &["--newer-than", "150m"],
         &["--table", "outbox"],

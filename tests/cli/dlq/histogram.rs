@@ -8,7 +8,6 @@ use crate::support::command::Output;
 use crate::support::data::{DeadLetter, GENERATION, STORED_TYPE};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
-use crate::support::row::time;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 
@@ -24,20 +23,19 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
             .await;
     }
 
-    let recovered = DeadLetter::inbox()
-        .recovered()
-        .column("recovered_at", time("0s"))
+    let held = DeadLetter::inbox()
+        .on_hold()
         .reason(42)
         .generation("9.9.9")
         .message_type("Other, Other")
         .at("-10m");
-    db.insert(recovered).await;
+    db.insert(held).await;
 
     let stream = stream.to_string();
     for (by, first, second) in [
         ("reason", "throttled", "reason-42"),
         ("type", STORED_TYPE, "Other, Other"),
-        ("status", "pending", "recovered"),
+        ("status", "will-be-retried", "on-hold"),
         ("generation", GENERATION, "9.9.9"),
         ("stream", &stream, ""),
     ] {
@@ -79,10 +77,10 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     );
 
     // The histogram accepts the same filters as the list.
-    let filtered = histogram(&db, &["--status", "recovered"]);
+    let filtered = histogram(&db, &["--status", "on-hold"]);
     assert_eq!(filtered.json()["summary"]["total"], 1);
 
-    let empty = ["dlq", "histogram", "--status", "held", "--fail-if-empty"];
+    let empty = ["dlq", "histogram", "--status", "closed", "--fail-if-empty"];
     run(&db, &empty).expect_status(4);
 
     let odd = run(&db, &["dlq", "histogram", "--by", "colour"]).expect_status(2);

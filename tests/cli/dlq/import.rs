@@ -390,7 +390,7 @@ async fn a_large_import_is_one_operation_of_several_chunks(db: TestDatabase) {
     let preview = import(&db, &lines, &["--dry-run", "--chunk", "2"])
         .expect_status(0)
         .json();
-    assert_eq!(preview["kind"], "plan");
+    assert_eq!(preview["kind"], "preview");
 }
 
 #[suite::test(any_era)]

@@ -8,7 +8,7 @@ use crate::support::data::{DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::proxy::Proxy;
-use crate::support::row::{Row, time};
+use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 
@@ -26,7 +26,7 @@ fn list_ids(db: &TestDatabase, args: &[&str]) -> Vec<Uuid> {
 }
 
 #[suite::test(quick, any_era)]
-async fn dead_letters_are_newest_first_and_unfiltered(db: TestDatabase) {
+async fn dead_letters_are_newest_first_and_closed_ones_are_left_out(db: TestDatabase) {
     let old = db
         .insert(
             DeadLetter::outbox()
@@ -37,7 +37,11 @@ async fn dead_letters_are_newest_first_and_unfiltered(db: TestDatabase) {
 
     let middle = db.insert(DeadLetter::inbox()).await;
     let new = db.insert(DeadLetter::perspective().given_up()).await;
-    assert_eq!(list_ids(&db, &[]), [new, middle, old]);
+    assert_eq!(list_ids(&db, &[]), [middle]);
+    assert_eq!(
+        list_ids(&db, &["--status", "undecided,closed"]),
+        [new, middle, old]
+    );
 }
 
 /// The plain first page uses a different statement.
@@ -85,8 +89,9 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
     let other = db.insert(DeadLetter::inbox().at("-10m")).await;
     assert_eq!(list_ids(&db, &[]), [other, wanted]);
 
-    let signature =
-        dlq_list(&db, &["--status", "held", "-o", "json"]).json()["data"][0]["signature"].clone();
+    let signature = dlq_list(&db, &["--status", "needs-decision", "-o", "json"]).json()["data"][0]
+        ["signature"]
+        .clone();
     let stream = stream.to_string();
     for filter in [
         &["--table", "outbox"][..],
@@ -97,7 +102,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
         &["--type", "Shop.Billing.*"],
         &["--type", "InvoiceDue"],
         &["--stream", &stream],
-        &["--status", "held"],
+        &["--status", "needs-decision"],
         &["--generation", "9.9.9+abc"],
         &["--signature", signature.as_str().unwrap()],
         &["--error-contains", "100% of the_pool"],
@@ -160,12 +165,18 @@ async fn filters_explain_local_times_empty_results_and_unknown_values(db: TestDa
 
     dlq_list(
         &db,
-        &["--status", "held", "--table", "inbox", "--fail-if-empty"],
+        &[
+            "--status",
+            "needs-decision",
+            "--table",
+            "inbox",
+            "--fail-if-empty",
+        ],
     )
     .expect_status(4);
 
     let unknown = dlq_list(&db, &["--status", "lost"]).expect_status(2);
-    unknown.assert_stderr_contains("pending, recovering, held, recovered");
+    unknown.assert_stderr_contains("needs-decision, will-be-retried, on-hold");
 }
 
 #[suite::test(any_era)]
@@ -292,59 +303,6 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era)]
-async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D, Era::S]);
-    let deploy = if db.era() >= Era::D {
-        "held-until-campaign"
-    } else {
-        "held-until-deploy"
-    };
-    let began = if db.era() >= Era::E {
-        "in-queue"
-    } else {
-        "interrupted"
-    };
-    let letter = DeadLetter::outbox;
-    let now = time("0s");
-    let mut tables = String::new();
-
-    for (row, word) in [
-        (letter(), "service"),
-        (letter().column("next_recovery_at", time("-5m")), "service"),
-        (
-            letter().column("next_recovery_at", time("3h 30m")),
-            "service",
-        ),
-        (letter().on_hold(), "held"),
-        (letter().needs_decision(), deploy),
-        (letter().recovering(), began),
-        (letter().given_up(), "given-up"),
-        (letter().column("operator_disposition", 3), "given-up"),
-        (
-            letter().recovered().column("recovered_at", now.clone()),
-            "done",
-        ),
-        (letter().status(9), "unknown"),
-        (letter().column("source_table", "wh_archive"), "unknown"),
-    ] {
-        let id = db.insert(row).await;
-        let json = dlq_list(&db, &["--limit", "1", "-o", "json"])
-            .expect_status(0)
-            .json();
-        assert_eq!(
-            (&json["data"][0]["dead_letter_id"], &json["data"][0]["next"]),
-            (&json!(id), &json!(word))
-        );
-
-        let table = dlq_list(&db, &["--limit", "1", "--columns", "next"]).expect_status(0);
-        screens.add_part(&table, word, table.stdout.lines().nth(1).unwrap());
-        tables.push_str(&table.stdout);
-    }
-
-    assert!(tables.contains("3h"), "{tables}");
-}
-
 const FORTY_DIGITS: &str = "1234567890123456789012345678901234567890";
 
 /// Inserts dead letters with extreme or invalid values, and returns their ids, newest first. The
@@ -407,7 +365,7 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
     let id = Uuid::now_v7();
     let letters = insert_odd_rows(&db, id).await;
 
-    assert_eq!(list_ids(&db, &[]), letters);
+    assert_eq!(list_ids(&db, &["--status", "open,closed"]), letters);
 
     for format in [
         &["-o", "json"][..],

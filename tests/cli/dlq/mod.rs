@@ -18,7 +18,7 @@ mod screen_words;
 mod screens;
 mod settled_by_maintenance;
 mod show;
-mod states;
+mod statuses;
 mod sweep;
 mod time_order;
 mod totals;

@@ -68,13 +68,18 @@ fn list(db: &TestDatabase, status: &str) -> Vec<Uuid> {
 async fn a_replaced_dead_letter_counts_as_closed(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = Message::events();
-    let TwoDeaths { replaced, .. } = die_twice(&db, &mut worker, &message).await;
+    let TwoDeaths {
+        replaced,
+        successor,
+    } = die_twice(&db, &mut worker, &message).await;
 
-    assert_eq!(list(&db, "replaced"), [replaced]);
+    assert_eq!(list(&db, "requeued"), [replaced]);
     assert!(list(&db, "on-hold").is_empty());
-    // The released values keep selecting by the stored columns.
-    assert_eq!(list(&db, "held-by-operator"), [replaced]);
-    assert_eq!(list(&db, "held"), [replaced]);
+    let closed = run(&db, &["dlq", "list", "--status", "closed", "-o", "json"]);
+    let row = &data_rows(&closed)[0];
+    assert_eq!(row["replaced_by"], successor.to_string());
+    assert_eq!(row["recovery_status"], "held");
+    assert!(row["held_by"].is_null() && row["held_until"].is_null());
 
     for command in ["overview", "report"] {
         let shown = run(&db, &[command]).stdout.to_lowercase();
@@ -106,11 +111,11 @@ async fn a_replaced_dead_letter_never_runs_its_message_again(db: TestDatabase) {
     run_change(&db, &format!("replay {later}")).expect_status(0);
     assert_eq!(worker.claim(WorkTable::Outbox).await, [second.id]);
 
-    let given_up = run_change(&db, "dlq give-up --status replaced").expect_status(0);
+    let given_up = run_change(&db, &format!("dlq give-up {}", deaths.replaced)).expect_status(0);
     assert!(!given_up.stdout.contains("never be retried"));
-    assert_eq!(list(&db, "given-up"), [deaths.replaced]);
+    assert!(list(&db, "requeued").contains(&deaths.replaced));
 
-    let replay = "replay --status given-up --again --override-disposition --allow-out-of-order";
+    let replay = "replay --status closed --again --override-disposition --allow-out-of-order";
     assert_eq!(run_change(&db, replay).json()["summary"]["done"], 0);
 }
 

@@ -34,10 +34,10 @@ const TIMEOUT: &str = "System.TimeoutException: no answer";
 #[suite::test(any_era(D, EPlus))]
 async fn each_status_selects_the_dead_letters_that_show_it(db: TestDatabase) {
     let states = [
-        ("needs a decision", json!({})),
-        ("retry", json!({"recovery_status": 0})),
-        ("on hold", json!({"operator_disposition": 2})),
-        ("given up", json!({"recovery_status": 4})),
+        ("needs-decision", json!({})),
+        ("will-be-retried", json!({"recovery_status": 0})),
+        ("on-hold", json!({"operator_disposition": 2})),
+        ("given-up", json!({"recovery_status": 4})),
         (
             "requeued",
             json!({"recovery_status": 3, "recovered_at": "2026-01-01T00:00:00Z"}),
@@ -48,7 +48,7 @@ async fn each_status_selects_the_dead_letters_that_show_it(db: TestDatabase) {
         expected.push((label, insert(&db, TIMEOUT, columns).await));
     }
 
-    let table = run(&db, "dlq list").stdout;
+    let table = run(&db, "dlq list --status open,closed").stdout;
     for (label, id) in expected {
         let row = table.lines().find(|row| row.contains(&id.to_string()));
         assert!(row.unwrap().contains(label), "{table}");
@@ -120,7 +120,7 @@ async fn closed_groups_never_hide_an_open_one(db: TestDatabase) {
     let closed = run(&db, "dlq groups --status given-up").stdout;
     assert!(!closed.contains("(new)"), "{closed}");
     let report = run(&db, "dlq groups -o json").json();
-    assert_eq!(report["data"][0]["count"], 2);
+    assert_eq!(report["data"][0]["count"], 1);
 }
 
 #[suite::test(era(EPlus))]

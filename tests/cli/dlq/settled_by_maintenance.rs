@@ -34,7 +34,7 @@ async fn a_settled_dead_letter_is_not_shown_as_replayed() {
 
     let shown = run_json(&db, &["dlq", "show", &id])["data"][0].clone();
     assert_eq!(
-        (&shown["status"], &shown["never_ran"]),
+        (&shown["recovery_status"], &shown["never_ran"]),
         (&"recovered".into(), &true.into())
     );
 

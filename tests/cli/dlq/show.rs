@@ -48,14 +48,18 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
         assert_eq!(ids, [json!(second), json!(first)], "by {id}");
         assert_eq!(rows[0]["operator_notes"], "broker outage\nsee INC-7");
         assert_eq!(
-            (&rows[0]["operator_actor"], &rows[0]["next"]),
-            (&json!("ann@desk"), &json!("held"))
+            (&rows[0]["operator_actor"], &rows[0]["status"]),
+            (&json!("ann@desk"), &json!("on-hold"))
         );
 
         // From era E on, the service holds a dead letter once a newer one supersedes it.
         assert_eq!(
-            rows[1]["next"],
-            if db.era() >= Era::E { "held" } else { "done" }
+            rows[1]["recovery_status"],
+            if db.era() >= Era::E {
+                "held"
+            } else {
+                "recovered"
+            }
         );
         assert_eq!(rows[0]["envelope"], Value::Null);
     }

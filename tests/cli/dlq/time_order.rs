@@ -58,7 +58,7 @@ async fn a_new_match_beyond_the_first_page_is_reported(db: TestDatabase) {
         "dlq",
         "list",
         "--status",
-        "held",
+        "needs-decision",
         "--limit",
         "1",
         "--fail-if-new",

@@ -167,7 +167,8 @@ async fn a_very_old_event_is_not_renewed_past_its_followers(db: TestDatabase) {
     assert_eq!(run_service(&db).await, [1, 2]);
 }
 
-#[suite::test(any_era(S, EPlus))]
+// Era S stores the events that it claims together by their ids, so a replay refuses them there.
+#[suite::test(era(EPlus))]
 async fn promoted_events_with_random_ids_return_in_their_order_of_arrival(db: TestDatabase) {
     let events = Message::events::<3>().map(|event| Message {
         id: Uuid::from_u128(9 - u128::try_from(event.number).unwrap()),
@@ -180,7 +181,7 @@ async fn promoted_events_with_random_ids_return_in_their_order_of_arrival(db: Te
 
     let last = format!("replay {}", events[2].id);
     assert_eq!(refusal(&db, &last), "out-of-order");
-    run_change(&db, "replay --status on-hold").expect_status(0);
+    run_change(&db, "replay --status promoted").expect_status(0);
 
     assert_eq!(fetch_queue(&db).await, events.map(|event| event.id));
 }
@@ -194,7 +195,7 @@ async fn the_last_event_of_a_replay_is_not_left_to_the_service(db: TestDatabase)
     run_change(&db, "promote --never-attempted --generation g1").expect_status(0);
     db.insert(Row::live_instance()).await;
 
-    run_change(&db, "replay --status on-hold --chunk 5").expect_status(0);
+    run_change(&db, "replay --status promoted --chunk 5").expect_status(0);
 
     assert_eq!(fetch_queue(&db).await, events.map(|event| event.id));
 }

@@ -67,10 +67,10 @@ const REPLAYS: &[History] = &[
     history("is parked", &[REPLAY, Change("park")], ["parked", "waiting"], Some(3), false),
     history("is parked and unparked", &[REPLAY, Change("park"), Change("unpark")], ["waiting", "waiting"], None, true),
     history("is parked for an hour", &[REPLAY, Change("park --until +1h")], ["waiting", "waiting"], None, false),
-    history("is blocked", &[REPLAY, IsBlocked], ["waiting", "waiting"], Some(3), true),
+    history("is blocked", &[REPLAY, IsBlocked], ["blocked", "waiting"], Some(3), true),
     history("is promoted", &[REPLAY, PROMOTE], ["promoted", "dead-again"], Some(3), false),
-    history("is promoted and given up", &[REPLAY, PROMOTE, Change("dlq give-up")], ["given up", "dead-again"], Some(3), false),
-    history("dies and is held", &[REPLAY, Dies, Change("dlq hold")], ["on hold", "dead-again"], Some(3), false),
+    history("is promoted and given up", &[REPLAY, PROMOTE, Change("dlq give-up")], ["given-up", "dead-again"], Some(3), false),
+    history("dies and is held", &[REPLAY, Dies, Change("dlq hold")], ["on-hold", "dead-again"], Some(3), false),
     history("dies and is replayed", &[REPLAY, Dies, REPLAY], ["waiting", "waiting"], None, false),
     history("is sent and resent", &[REPLAY, IsSent, RESEND], ["waiting", "waiting"], None, false),
     history("dies and is edited", &[REPLAY, Dies, Edit], ["waiting", "waiting"], None, false),
@@ -80,12 +80,12 @@ const REPLAYS: &[History] = &[
 const OTHER_CHANGES: &[History] = &[
     history("a copy waits", &[Edit], ["waiting", "waiting"], None, true),
     history("a copy dies", &[Edit, Dies], ["failed again", "dead-again"], Some(3), false),
-    history("a copy is sent", &[Edit, IsSent], ["unknown", "settled"], Some(0), false),
+    history("a copy is sent", &[Edit, IsSent], ["left the queue", "settled"], Some(0), false),
     history("a copy's copy dies", &[Edit, Dies, Edit, Dies], ["failed again", "dead-again"], Some(3), false),
-    history("is left to the service", &[HAND_OVER], ["will be retried", "not-requeued"], Some(0), true),
-    history("is left to the service and held", &[HAND_OVER, Change("dlq hold")], ["on hold", "not-requeued"], Some(3), false),
-    history("is held and given up", &[Change("dlq hold"), Change("dlq give-up")], ["given up", "not-requeued"], Some(0), false),
-    history("is held", &[Change("dlq hold")], ["on hold", "not-requeued"], Some(0), true),
+    history("is left to the service", &[HAND_OVER], ["will-be-retried", "not-requeued"], Some(0), true),
+    history("is left to the service and held", &[HAND_OVER, Change("dlq hold")], ["on-hold", "not-requeued"], Some(3), false),
+    history("is held and given up", &[Change("dlq hold"), Change("dlq give-up")], ["given-up", "not-requeued"], Some(0), false),
+    history("is held", &[Change("dlq hold")], ["on-hold", "not-requeued"], Some(0), true),
 ];
 
 /// The message whose history is being made.
@@ -271,15 +271,10 @@ async fn messages_can_be_selected_by_outcome(db: TestDatabase) {
         let show = ["audit", "show", operation, "-o", "ids"];
         Whizbang::new(&db).args(show).args(flags).run()
     };
-    let released = if db.era() == Era::C {
-        "unknown,waiting"
-    } else {
-        "ran,waiting"
-    };
     for (values, expected) in [
         ("failed-again", vec![died.id]),
         ("sent", vec![sent.id]),
-        (released, vec![sent.id, waiting.id]),
+        ("sent,waiting", vec![sent.id, waiting.id]),
         ("parked", vec![]),
     ] {
         let listed = show(&["--outcome", values]).expect_status(0).stdout;
@@ -290,7 +285,7 @@ async fn messages_can_be_selected_by_outcome(db: TestDatabase) {
     let table = ["audit", "show", operation, "--each", "--columns", "outcome"];
     let table = || Whizbang::new(&db).args(table);
     table().run_on_terminal().assert_stdout_contains("sent");
-    assert!(!table().run().stdout.contains("sent"));
+    table().run().assert_stdout_contains("sent");
 
     show(&["--outcome", "failed"]).expect_status(2);
     show(&["--each", "--result", "failed"]).assert_stderr_contains("--outcome failed-again");

@@ -45,7 +45,7 @@ async fn dead_letters_and_the_backlog_have_one_number_each() {
     let to_decide = "2 dead letters need a decision";
 
     for (line, phrases) in [
-        ("dlq list", &[totals][..]),
+        ("dlq list --status open,closed", &[totals][..]),
         ("overview", &[to_decide, "The backlog is 3 messages"]),
         ("watch --samples 1 -o json", &[to_decide]),
         (

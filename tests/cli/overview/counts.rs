@@ -125,10 +125,9 @@ async fn dead_letters_and_instances_are_counted(db: TestDatabase) {
     let overview = first_json_record(&db, "overview");
 
     for (status, count) in [
-        ("pending", 2),
-        ("held", 1),
+        ("will-be-retried", 2),
+        ("needs-decision", 2),
         ("given-up", 1),
-        ("status-42", 1),
     ] {
         assert_eq!(
             nested_row(&overview, "dead_letters", "status", status)["count"],

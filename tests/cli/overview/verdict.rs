@@ -158,8 +158,8 @@ async fn the_suggested_columns_keep_the_status_that_the_list_showed(db: TestData
     let (_, tip) = list.stderr.split_once("--columns ").unwrap();
     let columns = tip.split_whitespace().next().unwrap();
 
-    list.assert_stdout_contains("needs a decision");
-    run(&db, &format!("dlq list --columns {columns}")).assert_stdout_contains("needs a decision");
+    list.assert_stdout_contains("needs-decision");
+    run(&db, &format!("dlq list --columns {columns}")).assert_stdout_contains("needs-decision");
 }
 
 #[suite::test(era(EPlus))]

@@ -287,7 +287,10 @@ async fn a_message_that_waits_in_its_queue_is_left_alone(db: TestDatabase) {
     };
     assert_eq!(list(&["list", "--status", "undecided"]), json!([]));
     assert_eq!(list(&["due"]), json!([]));
-    assert_eq!(list(&["list"])[0]["next"], "in-queue");
+    assert_eq!(
+        list(&["list", "--status", "requeued"])[0]["recovery_status"],
+        "recovering"
+    );
 }
 
 #[suite::test(quick, each_era(S, EPlus))]

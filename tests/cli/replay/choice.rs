@@ -154,7 +154,7 @@ async fn a_plan_never_changes_what_the_preview_skipped(db: TestDatabase) {
         .await;
 
     let mut terminal = Whizbang::new(&db)
-        .args(["replay", "--status", "pending", "--status", "given-up"])
+        .args(["replay", "--status", "undecided", "--status", "given-up"])
         .args(["--reason", "r", "--chunk", "1"])
         .spawn_on_terminal();
     terminal.expect("Skipping");

@@ -46,7 +46,13 @@ async fn a_refused_item_stays_out_of_a_plan_that_runs_in_chunks() {
 
     let mut terminal = team
         .change_command(&[
-            "replay", "--status", "pending", "--status", "given-up", "--chunk", "1",
+            "replay",
+            "--status",
+            "undecided",
+            "--status",
+            "given-up",
+            "--chunk",
+            "1",
         ])
         .spawn_on_terminal();
     terminal.expect("[y/N]");

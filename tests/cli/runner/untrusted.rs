@@ -27,6 +27,54 @@ async fn submit_and_get_reply(team: &Team, command: &Value) -> Value {
 }
 
 #[suite::test]
+async fn a_stored_request_selects_by_the_words_that_it_was_stored_with() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let letter = DeadLetter::outbox_without_stream;
+    team.db.insert(letter()).await;
+    team.db
+        .insert(letter().column("recovery_attempts", 99))
+        .await;
+    team.db.insert(letter().needs_decision()).await;
+
+    for (status, held_count) in [("retry", 1), ("pending", 2), ("2", 3)] {
+        let words = ["dlq", "hold", "--reason=r", &format!("--status={status}")];
+        let reply = submit_and_get_reply(&team, &json!({"words": words})).await;
+
+        assert_eq!(reply["exit_code"], 0, "{status}: {reply}");
+        assert_eq!(team.count_held().await, held_count, "{status}");
+    }
+    team.assert_audit_log_is_intact();
+}
+
+#[suite::test]
+async fn a_stored_request_for_holds_selects_no_more_than_its_requester_meant() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    team.db
+        .insert(DeadLetter::outbox_without_stream().on_hold())
+        .await;
+    let until_deploy = team.insert_dead_letters(1).await.remove(0);
+    team.request(&["dlq", "hold", &until_deploy, "--until-deploy"])
+        .expect_status(0);
+    let given_up = "wh_dead_letters WHERE recovery_status = 4";
+
+    let words = [
+        "dlq",
+        "give-up",
+        "--reason=r",
+        "--status=on-hold",
+        "--include-postponed",
+    ];
+    let reply = submit_and_get_reply(&team, &json!({"words": words})).await;
+    assert_eq!(team.count_rows(given_up).await, 1, "{reply}");
+
+    team.request(&["dlq", "give-up", "--status", "on-hold"])
+        .expect_status(0);
+    assert_eq!(team.count_rows(given_up).await, 2);
+}
+
+#[suite::test]
 async fn the_runner_refuses_what_the_command_line_would_not_send() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;

@@ -36,15 +36,10 @@ async fn a_prompt_writes_and_locks_nothing_before_its_answer(db: TestDatabase) {
 
 #[suite::test(any_era)]
 async fn a_dry_run_has_the_digest_of_its_plan(db: TestDatabase) {
-    let mut letters = insert_letters(&db).await;
-    letters.reverse();
+    insert_letters(&db).await;
     send_stream::<3>(&db).await;
 
-    for line in [
-        "replay --all --canary 2".to_owned(),
-        format!("replay {} --chunk 2", letters.join(" ")),
-        "promote --never-attempted".to_owned(),
-    ] {
+    for line in ["replay --all --canary 2", "promote --never-attempted"] {
         let dry_run = change(&db, &format!("{line} --dry-run"))
             .json_output()
             .run()

@@ -103,7 +103,10 @@ async fn a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed(db: 
     let read = |line: &str| Whizbang::new(&db).args(line.split(' ')).run();
     let rows = |line: &str| read(&format!("{line} -o json")).json()["data"].clone();
 
-    assert_eq!(rows("dlq list")[0]["status"], "held");
+    assert_eq!(
+        rows("dlq list --status requeued")[0]["recovery_status"],
+        "held"
+    );
     assert_eq!(rows("dlq list --status needs-decision"), json!([]));
     assert_eq!(rows("dlq groups --status needs-decision"), json!([]));
     let shown = read(&format!("dlq show {letter}"));

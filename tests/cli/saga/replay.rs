@@ -81,7 +81,7 @@ async fn messages_of_closed_sagas_stay_dead(db: TestDatabase) {
     // With a filter, messages of closed sagas are skipped and counted, and the others are replayed.
     let open = insert_dead_letter(&db, 5).await;
     let output =
-        replay(&db, CONFIG, &["--table", "outbox", "--status", "pending"]).expect_status(3);
+        replay(&db, CONFIG, &["--table", "outbox", "--status", "undecided"]).expect_status(3);
     let summary = &output.json()["summary"];
     let counts = ["matched", "done", "skipped"].map(|key| summary[key].clone());
     assert_eq!(counts, [json!(4), json!(1), json!(3)], "{}", output.stdout);
@@ -131,7 +131,7 @@ async fn unreadable_sagas_stop_the_replay() {
     let planned = plan(
         &db,
         CONFIG,
-        &["--table", "outbox", "--status", "pending", "--plan-only"],
+        &["--table", "outbox", "--status", "undecided", "--plan-only"],
     );
     let planned = planned.expect_status(0).json()["summary"]["operation_id"]
         .as_str()
@@ -147,7 +147,7 @@ async fn unreadable_sagas_stop_the_replay() {
         for output in [
             replay(&db, config, &[&dead]),
             plan(&db, config, &[&dead, "--dry-run"]),
-            replay(&db, config, &["--table", "outbox", "--status", "pending"]),
+            replay(&db, config, &["--table", "outbox", "--status", "undecided"]),
             Whizbang::new(&db).config(config).args(apply).run(),
         ] {
             let output = output.expect_status(*status);

@@ -89,7 +89,7 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
         entries[6]["detail"]
             .as_str()
             .unwrap()
-            .contains("dead-letter-pending"),
+            .contains("will-be-retried"),
         "{entries:#?}"
     );
     screens.add_field(&output, "/data/0/completion");

@@ -73,7 +73,7 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
         .collect();
     assert_eq!(
         states[..3],
-        [json!("parked"), json!("dead-letter-held"), json!("done")]
+        [json!("parked"), json!("dead-letter"), json!("done")]
     );
 
     let mut paged = Vec::new();

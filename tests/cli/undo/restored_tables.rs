@@ -324,7 +324,7 @@ async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
         &["dlq", "hold", &pending],
         &["dlq", "hold", "--until-deploy", &pending],
         &["dlq", "give-up", &pending],
-        &["dlq", "hold", "--status", "pending"],
+        &["dlq", "hold", "--status", "undecided"],
     ];
     for step in stops {
         assert_undo_restores_despite(&db, step, "", &RETRY_HAZARDS).await;

@@ -11,6 +11,7 @@ use super::second_connection::SecondConnection;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
 use crate::changes::engine::locks::OnLocked;
 use crate::changes::engine::waves::{WaveFeed, Waves};
+use crate::changes::report::recorded_items::RecordedItemReport;
 use crate::changes::report::remarks::RunRemarks;
 use crate::changes::report::totals::{groups_from_totals, warn_about_missing_details};
 use crate::changes::report::{RunResults, report_run};
@@ -30,8 +31,17 @@ use crate::store::{AuditedTx, OperationSpec, Store, UnfinishedWork};
 const MAX_RETRIES: u32 = 10;
 const RETRY_DELAY: Duration = Duration::from_millis(300);
 
-/// Applies the pending items of an operation. Other sessions may do so at the same time. The report
-/// also counts `unrecorded_skips`.
+/// What the report of a run has besides the results in the audit log.
+#[derive(Default)]
+pub struct RunReporting<'a> {
+    pub unrecorded_skips: &'a [ItemOutcome],
+    /// Whether it has a row for each item, instead of groups.
+    pub lists_items: bool,
+    /// The items that the confirmed preview has left out. Only a list of items has them.
+    pub not_agreed: Vec<ItemOutcome>,
+}
+
+/// Applies the pending items of an operation. Other sessions may do so at the same time.
 ///
 /// Fails if the operation has ended or rows stay locked: with exit code 6 if no item was done in the
 /// meantime, and otherwise with 3. After any error, committed chunks stay and the operation can be
@@ -43,7 +53,7 @@ pub async fn apply(
     spec: &OperationSpec,
     requested_chunk_size: Option<u32>,
     pace: BulkPace,
-    unrecorded_skips: &[ItemOutcome],
+    reporting: RunReporting<'_>,
 ) -> Result<Conclusion> {
     let operation = spec.operation_id;
     let mut waves = Waves::new(context, spec, &verb.parameters());
@@ -53,6 +63,7 @@ pub async fn apply(
         terms,
         spec,
         attribution: attribution_with_pace(spec, pace),
+        keeps_item_warnings: reporting.lists_items,
         size: resolve_chunk_size(context, verb, requested_chunk_size, pace).await?,
     };
 
@@ -83,14 +94,25 @@ pub async fn apply(
         groups: result_groups,
         tally: summary.tally,
     };
-    run.add_skips(unrecorded_skips);
+    run.add_skips(reporting.unrecorded_skips);
     run.take_back(&waves.to_outcomes());
     summary.remarks.done_count = summary.remarks.done_count.saturating_sub(waves.own_count);
     // How to continue matters more than the usual next steps.
     if let Some(stop) = &summary.early_stop {
         suggest_after_stop(context.console, operation, stop);
     }
-    let conclusion = report_run(context, run, &summary.remarks);
+    let conclusion = if reporting.lists_items {
+        let report = RecordedItemReport {
+            action: spec.action,
+            operation,
+            overrides: terms.overrides,
+            unrecorded: [reporting.unrecorded_skips, &reporting.not_agreed].concat(),
+            waves: &waves,
+        };
+        report.print_run(context, &run, &summary.remarks).await
+    } else {
+        report_run(context, run, &summary.remarks)
+    };
     if let Some(stop) = &summary.early_stop {
         // A runbook decides whether that is a failure, and cron would mail a warning every time.
         let text = format!("stopped: {}", stop.reason);
@@ -187,6 +209,7 @@ pub(super) struct OperationChunks<'a> {
     spec: &'a OperationSpec,
     attribution: Attribution,
     waves: WaveFeed,
+    keeps_item_warnings: bool,
     pub size: u32,
 }
 
@@ -210,6 +233,9 @@ impl OperationChunks<'_> {
             let terms = self.terms;
             let outcomes = self.verb.change(tx, claim, terms, on_locked).await?;
             chunk_remarks = RunRemarks::from_outcomes(&outcomes);
+            if self.keeps_item_warnings {
+                chunk_remarks.keep_item_warnings(&outcomes);
+            }
             in_waves = self.waves.announce(&outcomes);
             Ok(outcomes)
         };

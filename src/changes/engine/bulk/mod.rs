@@ -17,8 +17,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use uuid::Uuid;
 
-pub use self::chunks::apply;
 use self::chunks::with_resume_hints;
+pub use self::chunks::{RunReporting, apply};
 pub use self::flags::{BulkArgs, DEFAULT_CHUNK_SIZE};
 use crate::base::text::counted;
 use crate::error::{Error, ExitStatus, Result};

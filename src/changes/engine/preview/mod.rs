@@ -30,9 +30,11 @@ use crate::changes::consent::others::StoppedItems;
 use crate::changes::consent::requirements::RunRequirements;
 use crate::changes::engine::any_verb::{AnyVerb, BatchPreview, BatchTerms, PreviewState};
 use crate::changes::report::summary::{CountBasis, ItemSummary};
-use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemRow, PlannedItem};
+use crate::domain::change::{
+    ChangeAction, ItemOutcome, ItemResult, ItemRow, ItemTally, PlannedItem,
+};
 use crate::domain::judgement::Judge;
-use crate::domain::objection::{Objection, Warning, WarningKind};
+use crate::domain::objection::{Objection, ObjectionCode, Warning, WarningKind};
 use crate::domain::recorded::Recorded;
 use crate::domain::replay::waves::NO_WAVES;
 use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, ALLOW_UNKNOWN_ORDER};
@@ -54,6 +56,10 @@ pub struct Preview {
     pub member_count: u64,
     /// How many members were checked individually.
     pub checked_count: u64,
+    /// How many of those would fail, rather than be skipped.
+    pub failed_count: u64,
+    /// How many of the failures are ids that name no row.
+    pub unknown_count: u64,
     /// Whether the sample has only the beginnings of long streams. What keeps one member out keeps
     /// out the rest of its stream, so the estimate may then be far too high.
     pub has_unsampled_stream_ends: bool,
@@ -104,6 +110,8 @@ struct ObjectionKey {
 #[derive(Clone)]
 pub(super) enum PreviewDetail {
     Nothing,
+    /// The outcome of every item, however long that takes.
+    EachItem,
     /// The rows of the `plan` report, which cover all members.
     PlanGroups,
     /// The description for people. It has causes if there are rules to judge the errors by.
@@ -130,6 +138,10 @@ pub(super) struct PreviewOptions<'a> {
 }
 
 impl PreviewOptions<'_> {
+    fn keeps_each_item(&self) -> bool {
+        matches!(self.detail, PreviewDetail::EachItem)
+    }
+
     fn terms(&self) -> BatchTerms<'_> {
         BatchTerms::new(self.overrides, Some(self.guards))
     }
@@ -179,7 +191,7 @@ impl Preview {
             will_prompt: true,
             detail: PreviewDetail::Nothing,
         };
-        Self::for_ids(tx, verb, ids, &options, None).await
+        Self::for_ids(tx, verb, ids, &options).await
     }
 
     /// Previews the given ids in a read-only transaction.
@@ -188,16 +200,13 @@ impl Preview {
         verb: &dyn AnyVerb,
         ids: &[Uuid],
         options: &PreviewOptions<'_>,
-        expected: Option<u64>,
     ) -> Result<Self> {
         let member_count = ids.len() as u64;
         let mut preview = Self::new(member_count, options);
 
-        let terms = BatchTerms {
-            expected_count: expected,
-            ..options.terms()
-        };
-        let batch = verb.preview(tx, ids, None, terms, &preview.state).await?;
+        let batch = verb
+            .preview(tx, ids, None, options.terms(), &preview.state)
+            .await?;
         preview.add_batch(batch, options, usize::MAX);
 
         preview.checked_count = preview.member_count;
@@ -271,7 +280,7 @@ impl Preview {
         detail: &PreviewDetail,
     ) -> Result<()> {
         match detail {
-            PreviewDetail::Nothing => Ok(()),
+            PreviewDetail::Nothing | PreviewDetail::EachItem => Ok(()),
             PreviewDetail::PlanGroups => self.group_members(tx, action, members).await,
             PreviewDetail::Description(judge) => {
                 self.add_rows_outside_sample(members);
@@ -317,9 +326,10 @@ impl Preview {
         progress.begin(members.count());
         let started_at = Instant::now();
 
+        let may_sample = !members.sample.is_empty() && !options.keeps_each_item();
         let mut all = Self::new(members.count(), options);
         for batch in batches(&members.claims) {
-            if !members.sample.is_empty() && all.would_take_too_long(started_at.elapsed()) {
+            if may_sample && all.would_take_too_long(started_at.elapsed()) {
                 break;
             }
             all.read_batch(tx, verb, batch, options).await?;
@@ -356,8 +366,13 @@ impl Preview {
         let batch = verb
             .preview(tx, ids, table, options.terms(), &self.state)
             .await?;
-        self.add_batch(batch, options, BATCH_SIZE);
-        self.state.needs_outcomes &= self.items.len() < BATCH_SIZE;
+        let max_outcomes = if options.keeps_each_item() {
+            usize::MAX
+        } else {
+            BATCH_SIZE
+        };
+        self.add_batch(batch, options, max_outcomes);
+        self.state.needs_outcomes &= self.items.len() < max_outcomes;
         Ok(())
     }
 
@@ -394,6 +409,9 @@ impl Preview {
             };
 
             self.checked_count += 1;
+            self.failed_count += u64::from(outcome.result == ItemResult::Failed);
+            self.unknown_count +=
+                u64::from(outcome.objection_code() == Some(ObjectionCode::NotFound));
             self.state.checked_ids.extend(item.dead_letter_id());
             if prospect == ItemProspect::Skipped {
                 self.refused_ids.push(item.requested_id);
@@ -580,6 +598,16 @@ impl Preview {
     /// How many of the checked items stay unchanged, whatever the operator answers.
     pub fn skipped_count(&self) -> u64 {
         self.checked_count - self.ready_count() - self.offer.count
+    }
+
+    /// The counts as a result would have them. Items outside a sample count as pending.
+    pub fn tally(&self) -> ItemTally {
+        ItemTally {
+            done: 0,
+            skipped: self.skipped_count().saturating_sub(self.failed_count),
+            failed: self.failed_count,
+            pending: self.member_count - self.skipped_count(),
+        }
     }
 
     pub fn covers_all_members(&self) -> bool {

@@ -406,7 +406,7 @@ async fn find_uncovered(
         let newer = others.find(|other| {
             replay_table(other) == replay_table(letter)
                 && other.chronological_key() > letter.chronological_key()
-                && !other.state.is_closed()
+                && !other.status.is_closed()
         });
         Some((letter.dead_letter_id, newer?.dead_letter_id))
     };

@@ -60,8 +60,8 @@ fn describe(letters: &[LeftBehind]) -> String {
         let filter = SuggestedFilter::default().with(FilterFlag::Stream, &streams);
         command!("dlq list{filter}")
     } else {
-        let states = BTreeSet::from_iter(letters.iter().map(|letter| &letter.state));
-        let filter = SuggestedFilter::default().with(FilterFlag::Status, states);
+        let statuses = BTreeSet::from_iter(letters.iter().map(|letter| letter.status.name()));
+        let filter = SuggestedFilter::default().with(FilterFlag::Status, statuses);
         command!("dlq groups{filter}")
     };
     let noun = if streams.len() == 1 {

@@ -288,6 +288,6 @@ pub fn claim_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<Warni
 /// The `--table` flag for a suggested command. An id that is in two tables needs it.
 pub fn table_flag(table: Option<WorkTable>) -> String {
     table
-        .map(|table| format!(" --table {}", table.name()))
+        .map(|table| format!(" --table {}", table.queue_name()))
         .unwrap_or_default()
 }

@@ -3,7 +3,7 @@
 use super::message::AffectedMessage;
 use crate::domain::outcome::OutcomeLabel;
 use crate::output::format::{
-    Cell, Column, Field, InService, PayloadSource, ReportKind, ReportShape, TimedStatus, Tone,
+    Cell, Column, Field, InService, PayloadSource, ReportKind, ReportShape, Tone,
 };
 use crate::reporting::columns::MESSAGE;
 use crate::reporting::error_cells::error_cell;
@@ -43,7 +43,7 @@ fn detail_cell(message: &AffectedMessage) -> Cell {
 
 pub static KIND: ReportKind<InService<AffectedMessage>> = ReportKind {
     name: "affected-messages",
-    version: 1,
+    version: 2,
     doc: "One message that an operation selected, with its current state",
     columns: &[
         InService::SERVICE,
@@ -69,18 +69,12 @@ pub static KIND: ReportKind<InService<AffectedMessage>> = ReportKind {
             .with_cell(|row| row.recorded.result.as_str().into()),
         Column::new(
             "outcome",
-            "ran (it was sent, handed to its receptors or applied), failed again, waiting, parked, \
-             needs a decision, will be retried, on hold, promoted, given up, deleted, undone or \
-             unknown; or its result, if it wasn't changed",
+            "sent (to the transport), handed to receptors or applied (by its projection), of which \
+             only the last proves success; left the queue, maybe deleted, failed again, waiting, \
+             parked, blocked, not requeued, deleted, undone or unknown; the status of its dead \
+             letter, such as needs-decision; or its result, if it wasn't changed",
         )
-        .with_cell(|row| match &row.since {
-            Some(since) if row.is_on_terminal => Cell::from(TimedStatus {
-                word: since.outcome.outcome_field(),
-                label: since.outcome.label().words(),
-                at: None,
-            }),
-            _ => row.outcome_field().into(),
-        }),
+        .with_cell(|row| row.outcome().into()),
         Column::new(
             "possibly_late",
             "whether it was replayed although newer messages of its stream may have run; null if \

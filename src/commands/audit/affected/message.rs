@@ -20,8 +20,6 @@ pub struct AffectedMessage {
     pub(super) since: Option<MessageOutcome>,
     /// Whether the row that the change named still exists.
     pub(super) is_stored: bool,
-    /// Whether a person reads its fields. A table in a pipe has their documented values.
-    pub(super) is_on_terminal: bool,
 }
 
 impl AffectedMessage {
@@ -31,7 +29,6 @@ impl AffectedMessage {
             recorded,
             since: None,
             is_stored: false,
-            is_on_terminal: false,
         }
     }
 
@@ -61,16 +58,9 @@ impl AffectedMessage {
         }
     }
 
-    pub(super) fn outcome_field(&self) -> &str {
-        match &self.since {
-            Some(since) => since.outcome.outcome_field(),
-            None => self.outcome(),
-        }
-    }
-
-    /// Whether `--outcome` selects it with this value. The screen and the field may differ.
+    /// Whether `--outcome` selects it with this value.
     pub(super) fn has_outcome(&self, value: &str) -> bool {
-        [self.outcome(), self.outcome_field()].contains(&value)
+        self.outcome() == value
             || (value == OutcomeLabel::FailedAgain.words() && self.has_failed_again())
     }
 

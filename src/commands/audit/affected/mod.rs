@@ -5,7 +5,7 @@ mod kind;
 mod message;
 mod screen;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use strum::VariantArray;
 use uuid::Uuid;
@@ -39,14 +39,16 @@ pub const OTHER_SCREEN_LINES: usize = 19;
 /// Parses a value of `--outcome`, which has the words of that column, with hyphens or spaces.
 pub fn parse_outcome(value: &str) -> Result<String, String> {
     let labels = OutcomeLabel::VARIANTS.iter().map(|label| label.words());
-    let known = BTreeSet::from_iter(labels.chain(["ran", "undone"]));
-    let words = value.replace('-', " ");
-    if known.contains(words.as_str()) {
-        return Ok(words);
-    }
+    let known = labels.chain(["undone", "skipped", "pending"]);
+    let known = BTreeMap::from_iter(known.map(|words| (words.replace(' ', "-"), words)));
 
-    let values = Vec::from_iter(known.into_iter().map(|it| it.replace(' ', "-")));
-    Err(format!("expected one of {}", values.join(", ")))
+    match known.get(&value.replace(' ', "-")) {
+        Some(words) => Ok((*words).to_owned()),
+        None => Err(format!(
+            "expected one of {}",
+            Vec::from_iter(known.into_keys()).join(", ")
+        )),
+    }
 }
 
 /// The operation whose messages to list.
@@ -132,7 +134,6 @@ impl AffectedMessages {
 
         let mut outcomes = BTreeMap::from_iter(outcomes.into_iter().map(|it| (it.ordinal, it)));
         for message in self.messages.iter_mut().filter(|it| it.is_in_effect()) {
-            message.is_on_terminal = context.console.is_on_terminal();
             message.since = outcomes.remove(&message.recorded.ordinal);
         }
         Ok(())

@@ -37,6 +37,7 @@ use crate::store::operator::audit::{self, AuditedItem, AuditedOperation, Operati
 use crate::store::operator::bulk::{self, OperationProgress, ResultGroup};
 use crate::store::operator::retention::{self, PruneSummary};
 
+const DEFAULT_OPERATIONS: u32 = 50;
 const DEFAULT_ITEMS: u32 = 100;
 
 #[derive(Args, Clone, Debug)]
@@ -47,9 +48,9 @@ const DEFAULT_ITEMS: u32 = 100;
 pub struct AuditShowArgs {
     #[command(flatten)]
     ids: IdArgs,
-    /// Show at most N operations, newest first
-    #[arg(long, value_name = "N", default_value_t = 50, value_parser = at_least(1_u32))]
-    limit: u32,
+    /// Show at most N operations, newest first [default: 50, or all for csv, ndjson and ids]
+    #[arg(long, value_name = "N", value_parser = at_least(1_u32))]
+    limit: Option<u32>,
     /// Show at most N items of each operation [default: 100, or as many as fit the terminal]
     #[arg(long, value_name = "N", value_parser = at_least(1_u32))]
     items: Option<u32>,
@@ -305,11 +306,15 @@ impl AuditShowArgs {
             self.items.unwrap_or(DEFAULT_ITEMS).into()
         };
 
-        let shows_screen = context.console.layout().shows_screen();
+        let layout = context.console.layout();
+        let shows_screen = layout.shows_screen();
+        let limit = self
+            .limit
+            .unwrap_or(layout.format.default_limit(DEFAULT_OPERATIONS));
 
         let read = async |tx: &mut ReadTx<'_>| {
             let operations =
-                audit::list(tx, &filter, TimeOrder::Newest, None, self.limit.into()).await?;
+                audit::list(tx, &filter, TimeOrder::Newest, None, limit.into()).await?;
             let mut recorded_operations = Vec::new();
             for operation in operations {
                 let id = operation.operation_id;

@@ -11,6 +11,7 @@ use crate::base::cursor::CursorKey;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::incarnation::{recovery_batch_note, recovery_scan_note};
 use crate::domain::judgement::Judgement;
@@ -45,16 +46,14 @@ impl DlqDueArgs {
     /// Lists dead letters in the order in which the service will recover them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let filter = self.filter.into_filter(&context.settings)?;
-        if let Some(status) = filter
-            .statuses
-            .iter()
-            .find(|status| !DUE_STATUSES.contains(status))
-        {
+        // The service also fetches those without retries left, which need a decision (facts §3.1).
+        let may_be_due = |it: &StatusFilter| it.statuses().any(DeadLetterStatus::is_undecided);
+        if let Some(status) = filter.statuses.iter().find(|it| !may_be_due(it)) {
             return Err(Error::usage(format!(
                 "the service never automatically recovers dead letters with status {status}"
             ))
             .hint(format!(
-                "use --status pending or --status recovering, or run {}",
+                "leave out --status, or run {}",
                 command!("dlq list")
             )));
         }
@@ -70,14 +69,6 @@ impl DlqDueArgs {
         listing::run(context, &mut list, &self.page).await
     }
 }
-
-/// The statuses that `--status` accepts here. The service fetches pending and recovering dead
-/// letters (facts §3.1), and the filter `undecided` includes them.
-const DUE_STATUSES: [StatusFilter; 3] = [
-    StatusFilter::Stored(RecoveryStatus::PENDING),
-    StatusFilter::Stored(RecoveryStatus::RECOVERING),
-    StatusFilter::Undecided,
-];
 
 /// The number of recent campaigns that are checked for a running one.
 const MAX_CAMPAIGNS: i64 = 100;

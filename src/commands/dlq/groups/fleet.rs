@@ -55,7 +55,7 @@ impl DlqGroupsArgs {
 
         let mut answers = fleet.run_on_all(async |context| {
             partial_reads::choose_depth(context, layout.is_human_readable())?;
-            let filter = self.filter.clone().into_filter(&context.settings)?;
+            let filter = self.to_filter(context)?.open_by_default();
 
             // An error that is rare in each service may be the most frequent of the fleet, so
             // `--limit` is applied after merging.
@@ -86,12 +86,13 @@ impl DlqGroupsArgs {
         });
 
         drop_shared_groups(&mut answers);
-        let mut steps = choose_steps(&answers, self.groups.limit() as usize);
+        let limit = self.groups.limit(&layout) as usize;
+        let mut steps = choose_steps(&answers, limit);
         let mut groups = merge_by_signature(answers);
         let group_count = groups.len();
         let total = groups.iter().map(FleetGroup::count).sum::<i64>();
         let needs_decision = groups.iter().map(FleetGroup::needs_decision).sum();
-        groups.truncate(self.groups.limit() as usize);
+        groups.truncate(limit);
 
         let summary = Summary::from_iter([
             ("groups".to_owned(), json!(group_count)),
@@ -241,12 +242,6 @@ impl FleetGroup {
         self.shares.iter().map(ServiceShare::count).sum()
     }
 
-    fn signature(&self) -> Option<String> {
-        self.largest_line()
-            .signature
-            .map(|signature| signature.to_string())
-    }
-
     fn needs_decision(&self) -> i64 {
         self.dead_letters()
             .map(|dead_letters| dead_letters.needs_decision)
@@ -312,23 +307,23 @@ const SHARE_COLUMNS: &[Field<ServiceShare>] = &[
 
 pub static KIND: ReportKind<FleetGroup> = ReportKind {
     name: "fleet-groups",
-    version: 1,
+    version: 2,
     doc: "Dead letters that share one error, across all services in a fleet",
     columns: &[
         Column::new(
             "signature",
             "error signature, for use with `--group`; null if there is no usable error text",
         )
-        .with_cell(|group| group.signature().into()),
+        .with_cell(|group| group.largest_line().signature_cell()),
         Column::new("count", "number of dead letters that match the filter")
             .align_right()
             .with_cell(|group| group.count().into()),
-        Column::new("needs_you", "number of dead letters that need a decision")
-            .align_right()
-            .with_cell(|group| {
-                let counts = group.dead_letters().map(SignatureGroup::needs_operator);
-                counts.sum::<i64>().into()
-            }),
+        Column::new(
+            "needs_you",
+            "number of dead letters with the status needs-decision",
+        )
+        .align_right()
+        .with_cell(|group| group.needs_decision().into()),
         Column::new(
             "work_rows",
             "number of failed work rows with this error (requires --work)",

@@ -50,7 +50,7 @@ fn sample_error(group: &SignatureGroup) -> Option<String> {
 
 pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
     name: "dead-letter-groups",
-    version: 1,
+    version: 2,
     doc: "Dead letters that share one error",
     columns: &[
         InService::SERVICE,
@@ -111,11 +111,10 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
         .with_cell(|line| line.dead_letters_cell(format_verdicts)),
         Column::new(
             "needs_you",
-            "number of dead letters that are waiting for an operator's decision because the \
-             service won't recover them automatically",
+            "number of dead letters with the status needs-decision",
         )
         .align_right()
-        .with_cell(|line| line.dead_letters_cell(SignatureGroup::needs_operator)),
+        .with_cell(|line| line.dead_letters_cell(|group| group.needs_decision)),
         Column::new(
             "headline",
             "the exception and message that explain the newest error, with its real values",

@@ -19,7 +19,7 @@ use self::table::{TableStyle, describe_failing_groups, describe_mixed_groups};
 use super::totals::{self, DecisionCounts};
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
-use crate::domain::dead_letter_state::DeadLetterTotals;
+use crate::domain::dead_letter_status::DeadLetterTotals;
 use crate::domain::error_activity::{ActivitySummary, ErrorActivity, RecentErrors};
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::signature::{ErrorSignature, signature};
@@ -85,21 +85,21 @@ struct GroupList {
 impl DlqGroupsArgs {
     /// Groups dead letters by error signature.
     ///
-    /// The screen has only the groups that need a decision, unless there are none or `--status` is
-    /// given. All other formats include closed ones too.
+    /// Without `--status`, those are the open ones. The screen then has only the groups that need a
+    /// decision, unless there are none.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         self.filter.messages.warn_about_mistakes(context.console);
         let details = choose_details(context.console.layout(), &KIND)?;
-        let filter = self.filter.clone().into_filter(&context.settings)?;
-        super::list::explain_held_status(context, &filter);
+        let requested = self.to_filter(context)?;
+        let filter = requested.clone().open_by_default();
 
         let mut list = GroupList::default();
         let shows_decisions =
-            context.console.layout().shows_screen() && filter.statuses.is_empty() && !self.work;
+            context.console.layout().shows_screen() && requested.statuses.is_empty() && !self.work;
         if shows_decisions {
             // A group counts those that will be retried too, because `--group` selects them.
             let undecided = DeadLetterFilter {
-                statuses: vec![StatusFilter::NeedsDecision, StatusFilter::WillBeRetried],
+                statuses: vec![StatusFilter::Undecided],
                 ..filter.clone()
             };
             list = self.fetch_list(context, &undecided, details).await?;
@@ -116,7 +116,7 @@ impl DlqGroupsArgs {
         let mut totals = None;
         if is_narrowed {
             list.keep_decisions(max_rows);
-            totals = totals::count_if_cheap(&mut context.store, &filter).await?;
+            totals = totals::count_if_cheap(&mut context.store, &requested).await?;
         }
 
         let mut steps = Vec::new();
@@ -125,7 +125,6 @@ impl DlqGroupsArgs {
             let table = TableExtent {
                 has_all_groups: is_complete && list.rows.len() as u64 == all_groups.unsigned_abs(),
                 is_count_exact: is_complete && is_narrowed,
-                has_holds_until_deploy: totals.is_some_and(|totals| totals.held_until_deploy > 0),
                 decision_count: (is_complete
                     && is_narrowed
                     && !context.store.scope().covers_several())
@@ -147,11 +146,25 @@ impl DlqGroupsArgs {
                     .note("No dead letters need a decision. These are the others.");
                 context.console.write_gap();
             }
-            list.print_all(context, &filter).await?
+            let status = list.print_all(context, &filter).await?;
+            if requested.statuses.is_empty() {
+                totals::mention_closed(context, &requested).await?;
+            }
+            status
         };
         list.print_notes(context, &filter);
         context.console.suggest(steps);
         Ok(status)
+    }
+
+    fn to_filter(&self, context: &Context<'_>) -> Result<DeadLetterFilter> {
+        let filter = self.filter.clone().into_filter(&context.settings)?;
+        if self.work && !(filter.statuses.is_empty() && filter.generations.is_empty()) {
+            return Err(Error::usage(
+                "--work can't be combined with --status or --generation because work rows have neither",
+            ));
+        }
+        Ok(filter)
     }
 
     /// How many groups fit on the terminal together with the headline and the suggestions.
@@ -167,7 +180,7 @@ impl DlqGroupsArgs {
         filter: &DeadLetterFilter,
         details: GroupDetails,
     ) -> Result<GroupList> {
-        let limit = self.groups.limit();
+        let limit = self.groups.limit(context.console.layout());
         let by_schema = fetch_groups(context, filter, limit.into(), self.work, details).await?;
 
         let mut list = GroupList::default();
@@ -227,7 +240,7 @@ impl GroupList {
         context.emit(&KIND, &self.rows, &summary)
     }
 
-    /// Prints groups of dead letters in any state.
+    /// Prints groups of dead letters with any status.
     async fn print_all(
         &self,
         context: &mut Context<'_>,
@@ -310,11 +323,6 @@ fn describe_others(totals: Option<DeadLetterTotals>) -> Option<String> {
 
     let parts = [
         (totals.will_be_retried, "will be retried", "will be retried"),
-        (
-            totals.held_until_deploy,
-            "is held until deploy",
-            "are held until deploy",
-        ),
         (totals.on_hold, "is on hold", "are on hold"),
         (totals.promoted, "is promoted", "are promoted"),
         (totals.closed, "is closed", "are closed"),
@@ -339,12 +347,6 @@ async fn fetch_groups(
     with_work: bool,
     details: GroupDetails,
 ) -> Result<BTreeMap<String, ServiceGroups>> {
-    if with_work && !(filter.statuses.is_empty() && filter.generations.is_empty()) {
-        return Err(Error::usage(
-            "--work can't be combined with --status or --generation because work rows have neither",
-        ));
-    }
-
     // In era B, every service of the database reads the same dead-letter table, but each has work
     // rows of its own.
     let mut groups_by_schema: BTreeMap<String, ServiceGroups> = BTreeMap::new();

@@ -84,7 +84,6 @@ pub(super) struct TableExtent {
     pub has_all_groups: bool,
     /// Whether a replay matches exactly the dead letters that its groups count.
     pub is_count_exact: bool,
-    pub has_holds_until_deploy: bool,
     /// How many dead letters its headline counts as needing a decision, if that is exact.
     pub decision_count: Option<i64>,
 }
@@ -293,8 +292,7 @@ impl<'a> GroupAdvisor<'a> {
             count,
         } = candidates;
         // With such a status, the replay would also end the holds of colleagues.
-        let mut statuses = self.flags.statuses().iter();
-        if statuses.any(|status| status.includes_holds())
+        if self.flags.statuses().contains(&StatusFilter::ON_HOLD)
             && groups.iter().any(|it| it.needs_decision < it.count)
         {
             return ReplayAdvice::default();
@@ -324,7 +322,7 @@ impl<'a> GroupAdvisor<'a> {
         match choose_replay(situation) {
             ReplayStep::ListTypes => {
                 let flags = match self.flags.statuses() {
-                    [] => selection.with(FilterFlag::Status, [self.select_decisions()]),
+                    [] => selection.with(FilterFlag::Status, [StatusFilter::NEEDS_DECISION]),
                     _ => selection,
                 };
                 let histogram = command!("dlq histogram{flags} --by type");
@@ -356,13 +354,10 @@ impl<'a> GroupAdvisor<'a> {
     /// The guide's advice for whatever can't be replayed in order. Returns `None` if the filter's
     /// status may hide some of the dead letters that need a decision.
     fn hold_all(&self, context: &Context<'_>) -> Option<Step> {
-        let status = match self.flags.statuses() {
-            [] => self.select_decisions(),
-            statuses if statuses.iter().any(|status| status.means_undecided()) => {
-                StatusFilter::ToDecide
-            }
-            _ => return None,
-        };
+        let statuses = self.flags.statuses();
+        if !statuses.is_empty() && !statuses.iter().any(|status| status.means_undecided()) {
+            return None;
+        }
         let letters = match self.table.decision_count {
             Some(1) => "it".to_owned(),
             Some(count) => format!("all {count}"),
@@ -372,7 +367,7 @@ impl<'a> GroupAdvisor<'a> {
         let flags = self
             .flags
             .to_suggestion()
-            .with(FilterFlag::Status, [status]);
+            .with(FilterFlag::Status, [StatusFilter::NEEDS_DECISION]);
         let purpose = format!("hold {letters} until you know more");
         let limit = self.table.decision_count.map(|it| max_items(context, it));
         let limit = limit.unwrap_or_default();
@@ -417,11 +412,11 @@ impl<'a> GroupAdvisor<'a> {
             selection = selection.with(FilterFlag::Cause, [cause]);
         }
         // Another attempt by the service would fail too, so a hold until the fix prevents it.
-        let is_retried = group.needs_operator() < group.count && self.table.is_count_exact;
+        let is_retried = group.needs_decision < group.count && self.table.is_count_exact;
         let status = if cause == ErrorCause::NeedsAFix && is_retried {
             StatusFilter::Undecided
         } else {
-            self.select_decisions()
+            StatusFilter::NEEDS_DECISION
         };
         let selection = selection.with(FilterFlag::Status, [status]);
 
@@ -465,12 +460,6 @@ impl<'a> GroupAdvisor<'a> {
         let is_mixed = |group: &SignatureGroup| group.causes().len() > 1;
         let first_mixed = self.groups.iter().find(|(_, it)| is_mixed(it));
         !is_mixed(group) || first_mixed.is_some_and(|(_, first)| first.sample_id == group.sample_id)
-    }
-
-    fn select_decisions(&self) -> StatusFilter {
-        let has_holds = self.table.has_holds_until_deploy
-            || self.groups.iter().any(|(_, it)| it.held_until_deploy > 0);
-        StatusFilter::for_decisions(has_holds)
     }
 
     fn select_group(&self, line: &ErrorLine) -> SuggestedFilter {

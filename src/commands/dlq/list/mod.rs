@@ -2,7 +2,7 @@
 
 mod reported;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -10,45 +10,48 @@ use uuid::Uuid;
 
 use super::totals;
 use crate::base::ids::IdSpace;
-use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::changes::check_exclusions_of_list;
 use crate::commands::runbook::report_news;
-use crate::domain::dead_letter::{DeadLetter, NextRecovery};
-use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::dead_letter_status::{DeadLetterStatus, DeadLetterTotals};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::judgement::Judgement;
 use crate::domain::runbook::StepNews;
 use crate::domain::signature::normalize_error;
 use crate::domain::sort_order::{DeadLetterPosition, TimeOrder, TimePosition};
-use crate::domain::status::RecoveryStatus;
 use crate::domain::status_filter::StatusFilter;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
-use crate::flags::suggested_filter::SuggestedFilter;
+use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::command;
 use crate::output::format::{
     Cell, Column, ColumnLookup, ColumnSelection, Field, InService, NextStep, PayloadSource,
-    ReportKind, ReportShape, TimedStatus,
+    ReportKind, ReportShape,
 };
-use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell};
+use crate::reporting::columns::{ERROR, MESSAGE, status_cell};
 use crate::reporting::error_cells::{error_cell, short_headline, signature_cell};
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
+use crate::reporting::status_fields::{
+    HELD_BY, HELD_UNTIL, NEXT_AT, RECOVERY_STATUS, REPLACED_BY, STATUS, held_until_cell, next_at,
+};
 use crate::reporting::verdicts::{
     ATTEMPTS_USED_UP, CAUSE, RULE, VERDICT, attempts_used_up_cell, cause_cell, judge_dead_letters,
     rule_cell, verdict_cell,
 };
 use crate::session::context::Context;
 use crate::store::operator::bulk::MemberSelection;
-use crate::store::service::dead_letters;
+use crate::store::service::dead_letters::lookahead::Lookahead;
+use crate::store::service::dead_letters::{self, PageRequest};
 use crate::store::service::messages::tenants;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{DecodedRow, ReadTx, Store};
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("fail_if_found", |arg| arg.help(
-    "Exit with 12 if anything is found, even a closed dead letter (see --status)"
+    "Exit with 12 if anything is found. Without --status, that includes what the service has \
+     given up in the last day"
 )))]
 pub struct DlqListArgs {
     #[command(flatten)]
@@ -81,24 +84,25 @@ impl DlqListArgs {
             self.validate_fail_if_new(context)?;
             // All rows are compared, so a short page deserves no warning, which cron would mail.
             if context.globals.output.quiet {
-                self.page.request_first_page();
+                self.page.request_first_page(context.console.layout());
             }
         }
         self.filter.messages.warn_about_mistakes(context.console);
 
         let filter_flags = self.filter.to_suggestion();
-        let filter = self.filter.into_filter(&context.settings)?;
+        let requested = self.filter.into_filter(&context.settings)?;
+        let mut filter = requested.clone().open_by_default();
+        let is_gate = self.page.fail_if_found || self.fail_if_new.is_some();
+        if is_gate && requested.statuses.is_empty() {
+            // They are closed, but nobody has decided that their messages may be lost.
+            filter.statuses.push(StatusFilter::UnexplainedGiveUp);
+        }
         check_exclusions_of_list(context, &MemberSelection::dead_letters(filter.clone())).await?;
-        explain_held_status(context, &filter);
 
         let mut list = DeadLetterListing::new(filter, self.sort, filter_flags);
         let status = listing::run(context, &mut list, &self.page).await?;
-        let are_all_closed = list.shown_totals.closed == list.shown_count;
-        if status == ExitStatus::Found && are_all_closed && list.filter.statuses.is_empty() {
-            context.console.warn(
-                "the listed dead letters are closed, but `--fail-if-found` counts them. To count \
-                 only those that need a decision, add `--status undecided`",
-            );
+        if requested.statuses.is_empty() && !is_gate {
+            totals::mention_closed(context, &requested).await?;
         }
 
         if let Some(file) = &self.fail_if_new
@@ -145,6 +149,8 @@ async fn record_new(
     file: &Path,
 ) -> Result<bool> {
     let reported_ids = reported::read(file)?;
+    // This reads the list again from its beginning.
+    list.lookaheads.clear();
     let mut matching_ids = BTreeSet::new();
     let mut newest = None;
     listing::for_each(context, list, |(position, row)| {
@@ -182,6 +188,8 @@ struct DeadLetterListing {
     order: TimeOrder,
     /// The filter as command-line flags, for suggested commands.
     filter_flags: SuggestedFilter,
+    /// One for each schema that holds dead letters.
+    lookaheads: BTreeMap<String, Lookahead>,
     shown_count: u64,
     shown_totals: DeadLetterTotals,
 }
@@ -192,9 +200,16 @@ impl DeadLetterListing {
             filter,
             order,
             filter_flags,
+            lookaheads: BTreeMap::new(),
             shown_count: 0,
             shown_totals: DeadLetterTotals::default(),
         }
+    }
+
+    fn counts_give_ups(&self) -> bool {
+        self.filter
+            .statuses
+            .contains(&StatusFilter::UnexplainedGiveUp)
     }
 }
 
@@ -203,6 +218,7 @@ pub struct DeadLetterListRow {
     pub letter: DeadLetter,
     judgement: Option<Judgement>,
     tenant: Option<String>,
+    held_by: Option<String>,
 }
 
 type DeadLetterListCursor = TimePosition<DeadLetterPosition>;
@@ -224,7 +240,19 @@ impl listing::PagedList for DeadLetterListing {
         columns: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
         let after = after.map(|after| (*after.key.key(), after.inclusive));
-        let listed = dead_letters::list(tx, &self.filter, self.order, after, limit).await?;
+        let page = PageRequest {
+            filter: &self.filter,
+            order: self.order,
+            after,
+            limit,
+        };
+        let schema = self.source_schema(tx.capabilities());
+        let listed = self
+            .lookaheads
+            .entry(schema)
+            .or_default()
+            .list(tx, page)
+            .await?;
         let (positions, rows): (Vec<_>, Vec<_>) = listed.into_iter().unzip();
 
         let needs_verdicts =
@@ -242,9 +270,16 @@ impl listing::PagedList for DeadLetterListing {
         };
         let mut tenants = tenants::fetch_by_dead_letter(tx, &tenant_lookup_ids).await?;
 
+        let mut holders = BTreeMap::new();
+        if columns.needs(ColumnLookup::Holder) {
+            let letters = rows.iter().filter_map(DecodedRow::as_read);
+            holders = dead_letters::fetch_holders(tx, letters).await?;
+        }
+
         let letters = rows.into_iter().zip(judgements).map(|(row, judgement)| {
             row.map(|letter| DeadLetterListRow {
                 tenant: tenants.remove(&letter.dead_letter_id),
+                held_by: holders.remove(&letter.dead_letter_id),
                 letter,
                 judgement,
             })
@@ -277,7 +312,7 @@ impl listing::PagedList for DeadLetterListing {
     fn on_row_shown(&mut self, (_, row): &Self::Row) {
         self.shown_count += 1;
         if let Some(row) = row.as_read() {
-            self.shown_totals.add(row.letter.state);
+            self.shown_totals.add(row.letter.status);
             self.shown_totals.overdue += u64::from(row.letter.overdue_since.is_some());
         }
     }
@@ -289,6 +324,7 @@ impl listing::PagedList for DeadLetterListing {
 
     async fn fetch_totals(&self, store: &mut Store) -> Result<Option<listing::ListTotals>> {
         let totals = totals::count_if_cheap(store, &self.filter).await?;
+        let totals = totals.filter(|totals| totals.total() > 0);
         Ok(totals.map(|totals| listing::ListTotals {
             count: totals.total(),
             headline: totals.describe(),
@@ -296,12 +332,20 @@ impl listing::PagedList for DeadLetterListing {
     }
 
     fn notes(&self) -> Vec<String> {
-        self.filter.messages.local_time_notes()
+        let mut notes = self.filter.messages.local_time_notes();
+        if self.counts_give_ups() && self.shown_totals.closed > 0 {
+            notes.push(
+                "The closed ones count, because they were given up in the last day without anyone's \
+                 decision."
+                    .to_owned(),
+            );
+        }
+        notes
     }
 
     fn urgency(&self, (_, row): &Self::Row) -> u8 {
-        let state = row.as_read().map(|row| row.letter.state);
-        u8::from(state == Some(DeadLetterState::NeedsDecision))
+        let status = row.as_read().map(|row| row.letter.status);
+        u8::from(status == Some(DeadLetterStatus::NeedsDecision))
     }
 
     fn next_steps(&self, (_, first): &Self::Row, service: &str) -> Vec<NextStep> {
@@ -309,10 +353,14 @@ impl listing::PagedList for DeadLetterListing {
             return Vec::new();
         };
 
-        let group = command!("dlq groups{}", self.filter_flags).in_whole_fleet();
+        let mut flags = self.filter_flags.clone();
+        if self.counts_give_ups() && letter.status.is_closed() {
+            flags = flags.with(FilterFlag::Status, [StatusFilter::GIVEN_UP]);
+        }
+        let group = command!("dlq groups{flags}").in_whole_fleet();
         let show = command!("dlq show {}", letter.dead_letter_id).for_service(service);
-        let purpose = match letter.state {
-            DeadLetterState::NeedsDecision => "look at one that needs a decision",
+        let purpose = match letter.status {
+            DeadLetterStatus::NeedsDecision => "look at one that needs a decision",
             _ => "look at the first one",
         };
         vec![
@@ -324,7 +372,7 @@ impl listing::PagedList for DeadLetterListing {
     fn note_when_long(&self) -> Option<&'static str> {
         Some(
             "To show a field of the payload too, use for example --columns \
-             dead_letter_id,dead_lettered_at,message_type,state,payload.OrderNumber,error",
+             dead_letter_id,dead_lettered_at,message_type,status,payload.OrderNumber,error",
         )
     }
 
@@ -334,29 +382,6 @@ impl listing::PagedList for DeadLetterListing {
 
     fn to_line(&self, (_, row): Self::Row) -> DecodedRow<DeadLetterListRow> {
         row
-    }
-}
-
-/// Builds the cell for the next recovery, such as `service in 5m` or `held until deploy`.
-pub fn next_cell(next: NextRecovery) -> Cell {
-    let at = match next {
-        NextRecovery::Service(at) => Some(at.unwrap_or(Instant::NegInfinity)),
-        _ => None,
-    };
-
-    TimedStatus {
-        word: next.name(),
-        label: next.label(),
-        at,
-    }
-    .into()
-}
-
-/// Returns the scheduled recovery time, or `None` if recovery is at the next scan or never.
-pub fn next_at(next: NextRecovery) -> Option<Instant> {
-    match next {
-        NextRecovery::Service(at) => at,
-        _ => None,
     }
 }
 
@@ -370,24 +395,17 @@ const TABLE: &[Field<InService<DeadLetterListRow>>] = &[
         .medium_priority()
         .with_cell(|row| Cell::Age(row.letter.dead_lettered_at)),
     MESSAGE.with_cell(|row| row.letter.subject_name().into()),
-    Column::titled("Status").with_cell(|row| dead_letter_state_cell(row.letter.state)),
+    Column::titled("Status").with_cell(|row| status_cell(row.letter.status)),
+    Column::titled("Retry")
+        .future_time()
+        .low_priority()
+        .with_cell(|row| next_at(&row.letter).into()),
     ERROR.with_cell(|row| error_cell(row.letter.error_text.as_deref())),
 ];
 
-/// Explains a status that people mistake for an operator's hold, if the filter has it.
-pub(super) fn explain_held_status(context: &mut Context<'_>, filter: &DeadLetterFilter) {
-    let held = StatusFilter::Stored(RecoveryStatus::HELD);
-    if filter.statuses.contains(&held) && context.console.layout().shows_screen() {
-        context.console.note(
-            "The service's status `held` includes those that need a decision. Use `--status \
-             on-hold` for those that someone has put on hold.",
-        );
-    }
-}
-
 pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
     name: "dead-letters",
-    version: 1,
+    version: 2,
     doc: "One dead letter",
     columns: &[
         InService::SERVICE,
@@ -409,21 +427,8 @@ pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
             .with_cell(|row| row.letter.attempts.into()),
         Column::new("dead_lettered_at", "when the message was dead-lettered")
             .with_cell(|row| row.letter.dead_lettered_at.into()),
-        Column::new("status", "pending, recovering, held, recovered or given-up")
-            .with_cell(|row| row.letter.recovery_status.to_string().into()),
-        Column::new(
-            "next",
-            "what happens next: service (automatic recovery), held, held-until-deploy, \
-             held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery \
-             started but did not finish), given-up, done or unknown",
-        )
-        .with_cell(|row| next_cell(row.letter.next_recovery)),
-        Column::new(
-            "next_at",
-            "when the service will recover it; if next is service, null means at the next scan",
-        )
-        .future_time()
-        .with_cell(|row| next_at(row.letter.next_recovery).into()),
+        STATUS.with_cell(|row| status_cell(row.letter.status)),
+        NEXT_AT.with_cell(|row| next_at(&row.letter).into()),
         Column::new("signature", "error signature")
             .with_cell(|row| signature_cell(row.letter.error_text.as_deref())),
         Column::new("error", "first 4,000 characters of the error")
@@ -459,11 +464,10 @@ pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
             .requires_lookup(ColumnLookup::Tenant)
             .with_cell(|row| row.tenant.clone().into()),
         CAUSE.with_cell(|row| cause_cell(row.judgement.as_ref())),
-        Column::new(
-            "state",
-            "the status as screens show it, such as `needs a decision`; --status accepts it",
-        )
-        .with_cell(|row| dead_letter_state_cell(row.letter.state)),
+        HELD_BY.with_cell(|row| row.held_by.clone().into()),
+        HELD_UNTIL.with_cell(|row| held_until_cell(&row.letter)),
+        REPLACED_BY.with_cell(|row| row.letter.replaced_by.into()),
+        RECOVERY_STATUS.with_cell(|row| row.letter.recovery_status.to_string().into()),
     ],
     id: "dead_letter_id",
     shape: ReportShape::Table(TABLE),

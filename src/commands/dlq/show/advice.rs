@@ -2,7 +2,7 @@
 
 use super::DeadLetterDetails;
 use crate::changes::verbs::replay::ReplayPreview;
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::postponement::Postponer;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, LikelyLoss, MAX_INCARNATIONS};
@@ -16,8 +16,8 @@ pub(super) struct ReplayAdvice {
 
 impl ReplayAdvice {
     pub fn if_left_to_operator(details: &DeadLetterDetails) -> Option<Self> {
-        let state = details.state;
-        let is_open = state == DeadLetterState::NeedsDecision || state.is_postponed();
+        let status = details.status;
+        let is_open = status == DeadLetterStatus::NeedsDecision || status.is_postponed();
         (is_open && !details.is_back_in_queue()).then(|| Self::new(details))
     }
 
@@ -66,7 +66,7 @@ impl ReplayAdvice {
             }),
             (None, _) if details.favors_replay() => only("A replay could not be checked."),
             (Some(replay), _) if details.favors_replay() => {
-                match advise_on_replay(replay, details.state) {
+                match advise_on_replay(replay, details.status) {
                     Some(sentence)
                         if replay.follows_dead_letter || needs_flag(replay, MAX_INCARNATIONS) =>
                     {
@@ -113,7 +113,7 @@ pub(super) fn describe_obstacle(details: &DeadLetterDetails) -> Option<String> {
 }
 
 /// Returns `None` if a replay needs an override that has a risk.
-fn advise_on_replay(replay: &ReplayPreview, state: DeadLetterState) -> Option<&'static str> {
+fn advise_on_replay(replay: &ReplayPreview, status: DeadLetterStatus) -> Option<&'static str> {
     let in_bulk = replay.flags_in_bulk.as_ref()?;
     let is_order_unknown = in_bulk.contains(ALLOW_UNKNOWN_ORDER);
     let mut flags = in_bulk.iter();
@@ -121,17 +121,14 @@ fn advise_on_replay(replay: &ReplayPreview, state: DeadLetterState) -> Option<&'
         return None;
     }
 
-    let is_held = matches!(
-        state,
-        DeadLetterState::OnHold | DeadLetterState::HeldUntilDeploy
-    );
+    let is_held = status == DeadLetterStatus::OnHold;
     Some(if is_held && is_order_unknown {
         "Replay it when the hold is no longer needed. It may run after newer messages."
-    } else if state.is_postponed() && is_order_unknown {
+    } else if status.is_postponed() && is_order_unknown {
         "Replay it when you are ready. It may run after newer messages."
     } else if is_held {
         "Replay it when the hold is no longer needed."
-    } else if state == DeadLetterState::Promoted {
+    } else if status == DeadLetterStatus::Promoted {
         "Check why it was promoted before you replay it."
     } else if replay.follows_dead_letter {
         // The preview doesn't know whether those can be replayed.

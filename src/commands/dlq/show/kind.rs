@@ -3,7 +3,6 @@
 use super::DeadLetterDetails;
 use crate::base::text::counted;
 use crate::changes::verbs::replay::ReplayPreview;
-use crate::commands::dlq::list::{next_at, next_cell};
 use crate::domain::error_activity::ActivitySummary;
 use crate::domain::incarnation::NEVER_RAN;
 use crate::domain::judgement::ErrorCause;
@@ -12,6 +11,9 @@ use crate::output::format::{
     Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, short_type,
 };
 use crate::reporting::error_cells::{ACTIVITY, ACTIVITY_EVIDENCE, short_headline, signature_cell};
+use crate::reporting::status_fields::{
+    HELD_BY, HELD_UNTIL, NEXT_AT, RECOVERY_STATUS, REPLACED_BY, STATUS, held_until_cell, next_at,
+};
 use crate::reporting::verdicts::CAUSE;
 use crate::store::service::dead_letters::incarnations::OtherSchemaCopy;
 
@@ -38,6 +40,13 @@ impl DeadLetterDetails {
         } else {
             self.letter().describe_outlook(self.next, None)
         }
+    }
+
+    fn held_by(&self) -> Option<&str> {
+        let hold = self.incarnation.postponement.as_ref();
+        hold.filter(|_| self.status.is_postponed())?
+            .actor
+            .as_deref()
     }
 
     /// Describes the campaign for the dead letter's error.
@@ -82,7 +91,7 @@ fn describe_copy(copy: &OtherSchemaCopy) -> String {
 
 pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
     name: "dead-letter",
-    version: 1,
+    version: 2,
     doc: "One dead letter in full",
     columns: &[
         InService::SERVICE,
@@ -134,23 +143,10 @@ pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
             "generation of the service when it was dead-lettered",
         )
         .with_cell(|row| row.letter().generation.clone().into()),
-        Column::new("status", "pending, recovering, held, recovered or given-up")
-            .with_cell(|row| row.letter().recovery_status.to_string().into()),
-        Column::new(
-            "next",
-            "what happens next: service (automatic recovery), held, held-until-deploy, \
-             held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery \
-             started but did not finish), given-up, done or unknown",
-        )
-        .with_label("Recovery")
-        .with_cell(|row| next_cell(row.next)),
-        Column::new(
-            "next_at",
-            "when the service will recover it; if next is service, null means at the next scan",
-        )
-        .future_time()
-        .wide_only()
-        .with_cell(|row| next_at(row.next).into()),
+        STATUS.with_cell(|row| row.letter().status.name().into()),
+        NEXT_AT
+            .wide_only()
+            .with_cell(|row| next_at(row.letter()).into()),
         Column::new(
             "outlook",
             "description of what the service will do with it automatically",
@@ -241,6 +237,10 @@ pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
         ACTIVITY.with_cell(|row| row.activity().name().into()),
         ACTIVITY_EVIDENCE.with_cell(|row| row.evidence.map(ActivitySummary::describe).into()),
         CAUSE.with_cell(|row| row.cause.map(ErrorCause::name).into()),
+        HELD_BY.with_cell(|row| row.held_by().into()),
+        HELD_UNTIL.with_cell(|row| held_until_cell(row.letter())),
+        REPLACED_BY.with_cell(|row| row.letter().replaced_by.into()),
+        RECOVERY_STATUS.with_cell(|row| row.letter().recovery_status.to_string().into()),
     ],
     id: "dead_letter_id",
     shape: ReportShape::Record,

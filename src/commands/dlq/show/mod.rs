@@ -19,7 +19,7 @@ use crate::base::ids::IdSpace;
 use crate::changes::verbs::replay::{ReplayPreview, preview_replays};
 use crate::domain::campaign::HeldCohort;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::error_activity::{ActivitySummary, ErrorActivity};
 use crate::domain::filter::MessageFilter;
 use crate::domain::incarnation::Incarnation;
@@ -321,7 +321,7 @@ pub struct DeadLetterDetails {
     /// Whether the service will retry the message, and damage it in doing so.
     is_damaged_by_retry: bool,
     was_damaged_by_retry: bool,
-    state: DeadLetterState,
+    status: DeadLetterStatus,
     /// Only meaningful if the dead letter was replaced.
     successor: SuccessorFate,
     tenant: Option<String>,
@@ -340,8 +340,8 @@ pub struct DeadLetterDetails {
 impl DeadLetterDetails {
     /// What would probably be lost in the service's own retry, if there will be one.
     fn loss_in_retry(&self) -> Option<LikelyLoss> {
-        match self.state {
-            DeadLetterState::WillBeRetried(_) => self.replay.as_ref()?.likely_loss,
+        match self.status {
+            DeadLetterStatus::WillBeRetried => self.replay.as_ref()?.likely_loss,
             _ => None,
         }
     }
@@ -353,7 +353,7 @@ impl DeadLetterDetails {
         replay: Option<&ReplayPreview>,
     ) -> Self {
         let id = incarnation.letter.dead_letter_id;
-        let state = incarnation.letter.state;
+        let status = incarnation.letter.status;
         let stack = incarnation
             .stack_id
             .as_ref()
@@ -367,9 +367,9 @@ impl DeadLetterDetails {
             read_from: letters.service.clone(),
             next: incarnation.letter.next_recovery,
             is_damaged_by_retry: letters.recovery.damages(&incarnation.letter.source_table)
-                && matches!(state, DeadLetterState::WillBeRetried(_)),
+                && status == DeadLetterStatus::WillBeRetried,
             was_damaged_by_retry: letters.damaged.contains(&id),
-            state,
+            status,
             successor: missing_successor.copied().unwrap_or_default(),
             tenant: letters.tenants.remove(&id),
             cause: letters.causes.remove(&id),
@@ -398,10 +398,8 @@ impl DeadLetterDetails {
 
     fn is_back_in_queue(&self) -> bool {
         let replay = self.replay.as_ref();
-        matches!(
-            self.state,
-            DeadLetterState::NeedsDecision | DeadLetterState::HeldUntilDeploy
-        ) && replay.is_some_and(|replay| replay.is_back_in_queue)
+        (self.status == DeadLetterStatus::NeedsDecision || self.letter().is_held_until_deploy())
+            && replay.is_some_and(|replay| replay.is_back_in_queue)
     }
 
     fn letter(&self) -> &DeadLetter {

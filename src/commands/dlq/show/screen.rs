@@ -10,7 +10,7 @@ use crate::base::sentences::Sentences;
 use crate::base::text::counted;
 use crate::domain::campaign::HeldCohort;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::envelope;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::outcome::Doubt;
@@ -18,7 +18,7 @@ use crate::domain::recovery_policy::{AT_NEXT_SCAN, PolicyStep, RecoveryEndState,
 use crate::domain::rerun::LikelyLoss;
 use crate::domain::signature::{ErrorGroupKey, signature};
 use crate::output::format::{Cell, Column, Entry, Field, Layout, Screen, Text, Tone, short_type};
-use crate::reporting::columns::{ERROR, dead_letter_state_cell};
+use crate::reporting::columns::{ERROR, status_cell};
 use crate::reporting::error_cells::{activity_text, error_cell, group_selector};
 use crate::reporting::error_excerpt;
 use crate::store::DecodedRow;
@@ -32,7 +32,7 @@ const OTHER_DEAD_LETTERS: &[Field<DeadLetterDetails>] = &[
     Column::titled("Age")
         .align_right()
         .with_cell(|other| Cell::Age(other.letter().dead_lettered_at)),
-    Column::titled("Status").with_cell(|other| dead_letter_state_cell(other.state)),
+    Column::titled("Status").with_cell(|other| status_cell(other.status)),
     ERROR.with_cell(|other| error_cell(other.letter().error_text.as_deref())),
 ];
 
@@ -96,7 +96,7 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
     let advice = ReplayAdvice::if_left_to_operator(details);
     let state = describe_state(details, layout);
     match &advice {
-        Some(advice) if details.state == DeadLetterState::NeedsDecision => {
+        Some(advice) if details.status == DeadLetterStatus::NeedsDecision => {
             screen.line(Text::from(advice.sentence.as_str()).toned(Tone::Warning))
         }
         Some(advice) => screen.line(state).line(advice.sentence.as_str()),
@@ -135,7 +135,7 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
 fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
     let letter = details.letter();
     let replay = details.replay.as_ref();
-    if let DeadLetterState::WillBeRetried(_) = details.state
+    if details.status == DeadLetterStatus::WillBeRetried
         && let Some(futile) = replay.filter(|replay| replay.is_futile && !replay.has_probably_run)
         && !details.is_back_in_queue()
     {
@@ -145,7 +145,7 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
         );
     }
 
-    match details.state {
+    match details.status {
         _ if letter.is_detached => {
             "The service has requeued its message, but won't close this dead letter. Give it up, \
              or a canary may run the message again."
@@ -155,40 +155,40 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
             "It is still open, but its message is back in its queue and will run from there."
                 .to_owned()
         }
-        DeadLetterState::NeedsDecision => {
+        DeadLetterStatus::NeedsDecision => {
             format!("It needs a decision. {}", explain_decision(details, layout))
         }
-        DeadLetterState::WillBeRetried(_)
-            if replay.is_some_and(|replay| replay.has_probably_run) =>
-        {
+        DeadLetterStatus::WillBeRetried if replay.is_some_and(|replay| replay.has_probably_run) => {
             "It has probably run, but the service will retry it. Give it up to prevent that."
                 .to_owned()
         }
-        DeadLetterState::WillBeRetried(at) => describe_retry(letter, at, layout),
-        DeadLetterState::HeldUntilDeploy if letter.is_released_by_deploy() => {
-            "It is held until the next deploy.".to_owned()
+        DeadLetterStatus::WillBeRetried => describe_retry(letter, letter.next_recovery_at, layout),
+        DeadLetterStatus::OnHold if !letter.is_held_until_deploy() => {
+            "It is on hold. The service won't retry it.".to_owned()
         }
-        DeadLetterState::HeldUntilDeploy if letter.shows_default_generation() => {
-            "It is held until the next deploy, but an ordinary deploy won't retry it.".to_owned()
+        DeadLetterStatus::OnHold if letter.is_released_by_deploy() => {
+            "It is on hold until the next deploy.".to_owned()
         }
-        DeadLetterState::HeldUntilDeploy => {
+        DeadLetterStatus::OnHold if letter.shows_default_generation() => {
+            "It is on hold until the next deploy, but an ordinary deploy won't retry it.".to_owned()
+        }
+        DeadLetterStatus::OnHold => {
             let obstacle = explain_decision(details, layout);
             format!(
-                "It is held until the next deploy, but the service won't retry it then. {obstacle}"
+                "It is on hold until the next deploy, but the service won't retry it then. {obstacle}"
             )
         }
-        DeadLetterState::OnHold => "It is on hold. The service won't retry it.".to_owned(),
-        DeadLetterState::Promoted => "It was promoted. The service won't retry it.".to_owned(),
-        DeadLetterState::Replaced => describe_replacement(details),
-        DeadLetterState::GivenUp if letter.is_given_up_by_service() => {
+        DeadLetterStatus::Promoted => "It was promoted. The service won't retry it.".to_owned(),
+        DeadLetterStatus::Requeued if letter.replaced_by.is_some() => describe_replacement(details),
+        DeadLetterStatus::GivenUp if letter.is_given_up_by_service() => {
             "It was given up by the service's recovery policy, or through its HTTP route."
                 .to_owned()
         }
-        DeadLetterState::GivenUp => "It was given up.".to_owned(),
-        DeadLetterState::Requeued if details.incarnation.never_ran() => {
+        DeadLetterStatus::GivenUp => "It was given up.".to_owned(),
+        DeadLetterStatus::Requeued if details.incarnation.never_ran() => {
             "The message never ran, because the service discarded this dead letter.".to_owned()
         }
-        DeadLetterState::Requeued => match letter.recovered_at {
+        DeadLetterStatus::Requeued => match letter.recovered_at {
             Some(at) => format!(
                 "It was requeued, and closed {}.",
                 layout.format_past_in_sentence(at)
@@ -300,19 +300,19 @@ fn facts(
 ) -> Vec<Entry> {
     let letter = details.letter();
     let incarnation = &details.incarnation;
-    let is_settled = match details.state {
-        DeadLetterState::Requeued => !incarnation.never_ran(),
-        DeadLetterState::Replaced => details.successor == SuccessorFate::Present,
+    let is_settled = match details.status {
+        _ if letter.replaced_by.is_some() => details.successor == SuccessorFate::Present,
+        DeadLetterStatus::Requeued => !incarnation.never_ran(),
         _ => false,
     };
 
     let cause = details.cause.filter(|_| !is_settled).map(ErrorCause::label);
-    let now = details.evidence.filter(|_| !details.state.is_closed());
-    let status = (advice.is_some() && details.state == DeadLetterState::NeedsDecision)
+    let now = details.evidence.filter(|_| !details.status.is_closed());
+    let status = (advice.is_some() && details.status == DeadLetterStatus::NeedsDecision)
         .then(|| describe_state(details, layout));
     let obstacle = match advice {
         Some(advice) => advice.obstacle,
-        None if details.state == DeadLetterState::GivenUp => describe_obstacle(details),
+        None if details.status == DeadLetterStatus::GivenUp => describe_obstacle(details),
         None => None,
     };
 

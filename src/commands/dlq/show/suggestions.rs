@@ -3,7 +3,7 @@
 use super::DeadLetterDetails;
 use super::advice::is_held_by_compensation;
 use crate::domain::dead_letter::NextRecovery;
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::postponement::PostponementKind;
 use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, LikelyLoss, MAX_INCARNATIONS};
@@ -57,7 +57,7 @@ fn list_steps(
     {
         steps.push((command!("dlq show {successor}"), "look at the newer one"));
     }
-    let needs_decision = details.state == DeadLetterState::NeedsDecision;
+    let needs_decision = details.status == DeadLetterStatus::NeedsDecision;
     if needs_decision && details.cause == Some(ErrorCause::NeedsAFix) && !details.favors_replay() {
         steps.push((
             command!("message report {id}"),
@@ -65,7 +65,7 @@ fn list_steps(
         ));
         steps.push((command!("dlq hold {id}"), "hold it until the fix"));
     }
-    let is_left_to_operator = needs_decision || details.state.is_postponed();
+    let is_left_to_operator = needs_decision || details.status.is_postponed();
     let is_foreign = details.replay.as_ref().is_some_and(|it| it.is_foreign);
     if is_left_to_operator && !is_foreign && details.cause == Some(ErrorCause::Rejected) {
         let give_up = command!("dlq give-up {id}");
@@ -126,9 +126,9 @@ fn add_step_for_state(
     details: &DeadLetterDetails,
 ) {
     let id = details.letter().dead_letter_id;
-    let needs_decision = details.state == DeadLetterState::NeedsDecision;
+    let needs_decision = details.status == DeadLetterStatus::NeedsDecision;
     let replay = details.replay.as_ref();
-    let may_run_again = !details.state.is_closed() && !details.state.is_postponed();
+    let may_run_again = !details.status.is_closed() && !details.status.is_postponed();
     let has_probably_run = may_run_again && replay.is_some_and(|replay| replay.has_probably_run);
     if details.letter().is_detached || has_probably_run {
         let give_up = command!("dlq give-up {id}");
@@ -184,16 +184,15 @@ fn replay_step(
     let stream = letter.stream().filter(|_| is_favored)?;
     let filter = SuggestedFilter::default().with(FilterFlag::Stream, [stream]);
     // A filter leaves out the dead letters on hold, unless it asks for them.
-    let held = match details.state {
-        DeadLetterState::OnHold => StatusFilter::OnHold,
-        DeadLetterState::HeldUntilDeploy => StatusFilter::HeldUntilDeploy,
-        _ => {
-            let purpose = "replay its stream, except what is on hold";
-            return Some((command!("replay{filter}{flags}"), purpose));
-        }
-    };
+    if details.status != DeadLetterStatus::OnHold {
+        let purpose = "replay its stream, except what is on hold";
+        return Some((command!("replay{filter}{flags}"), purpose));
+    }
 
-    let filter = filter.with(FilterFlag::Status, [held, StatusFilter::Undecided]);
+    let filter = filter.with(
+        FilterFlag::Status,
+        [StatusFilter::ON_HOLD, StatusFilter::Undecided],
+    );
     Some((
         command!("replay{filter}{flags}"),
         "replay its stream, including what is on hold",

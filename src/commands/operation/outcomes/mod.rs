@@ -205,6 +205,7 @@ fn group_items(operation: Uuid, items: &[MessageOutcome], per_message: bool) -> 
             item.outcome.fate_field(),
             item.outcome.evidence_field(),
             describe(item.outcome),
+            item.outcome.label(),
             signature,
             per_message.then_some(item.ordinal),
         );
@@ -316,6 +317,12 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
         .wide_only()
         .align_right()
         .with_cell(|group| group.incarnations.into()),
+        Column::new(
+            "shown_as",
+            "the outcome in the words of the screens, such as sent, handed to receptors or applied",
+        )
+        .wide_only()
+        .with_cell(|group| group.first.outcome.label().words().into()),
     ],
     id: "message_id",
     shape: ReportShape::List,

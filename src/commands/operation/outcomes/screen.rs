@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{OutcomeGroup, summarize};
-use crate::domain::dead_letter_state::DeadLetterState;
-use crate::domain::outcome::{MessageOutcome, OutcomeLabel, Place};
+use crate::domain::outcome::{MessageOutcome, OutcomeLabel};
 use crate::output::format::{Entry, Layout, Mark, Screen, Text};
 use crate::reporting::error_cells::short_headline;
 
@@ -33,14 +32,13 @@ pub fn remarks<'i>(
     layout: &Layout,
 ) -> Vec<String> {
     let outcomes = items.clone().map(|item| item.outcome);
-    let doubts = BTreeSet::from_iter(outcomes.clone().filter_map(|it| it.doubt()));
+    let doubts = BTreeSet::from_iter(outcomes.filter_map(|it| it.doubt()));
     let mut remarks = Vec::from_iter(doubts.into_iter().map(|it| it.explain().to_owned()));
 
-    let retried = outcomes.filter(|it| it.label() == OutcomeLabel::WillBeRetried);
-    let retry_times = Vec::from_iter(retried.filter_map(|it| match it.place {
-        Place::DeadLetter(DeadLetterState::WillBeRetried(time)) => Some(time),
-        _ => None,
-    }));
+    let retried = items
+        .clone()
+        .filter(|it| it.outcome.label() == OutcomeLabel::WillBeRetried);
+    let retry_times = Vec::from_iter(retried.map(|it| it.retry_at));
     if let Some(first) = retry_times.iter().min() {
         let when = first.map_or("at its next scan".to_owned(), |it| layout.format_due(it));
         remarks.push(match retry_times.len() {

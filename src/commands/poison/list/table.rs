@@ -58,9 +58,9 @@ pub(super) struct PoisonTotals {
     has_unreadable: bool,
     with_attempts_left: u64,
     used_up: u64,
-    /// For each message without attempts left that the service will dead-letter, the time until it
-    /// does.
-    waits: Vec<Duration>,
+    /// How many of those the service will dead-letter, and the time until it has done so.
+    doomed: u64,
+    longest_wait: Option<Duration>,
     /// The shortest time until the service could dead-letter a message that has attempts left.
     earliest_if_failing: Option<Duration>,
     /// Whether a message has failed more often than an assumed limit allows.
@@ -103,7 +103,8 @@ impl PoisonTotals {
         } else {
             self.used_up += 1;
             self.is_limit_in_doubt |= row.retry_end.limit.is_doubted_by(&row.work);
-            self.waits.extend(row.dead_lettered_in);
+            self.doomed += u64::from(row.dead_lettered_in.is_some());
+            self.longest_wait = self.longest_wait.max(row.dead_lettered_in);
         }
     }
 
@@ -181,8 +182,8 @@ impl PoisonTotals {
     }
 
     fn describe_dead_lettering(&self) -> Option<String> {
-        let longest_wait = *self.waits.iter().max()?;
-        let which = match self.waits.len() as u64 {
+        let longest_wait = self.longest_wait?;
+        let which = match self.doomed {
             count if count < self.used_up => format!("{count} of them"),
             1 => "it".to_owned(),
             _ => "them".to_owned(),

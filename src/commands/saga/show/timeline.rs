@@ -7,7 +7,7 @@ use crate::base::sentences::{as_sentence, list_in_prose};
 use crate::base::text::counted;
 use crate::commands::stream::show::entry_status;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::diagnosis::{ServiceCircumstances, diagnose_row};
 use crate::domain::finding::{FindingChange, InvariantFinding};
 use crate::domain::replay::choice::is_unrecovered;
@@ -223,7 +223,7 @@ fn suggest_remedy(
     match entry.content.as_ref()?.as_read()? {
         // A requeued message may have run, although the service has yet to record that.
         EntryContent::DeadLetter(dead_letter)
-            if !is_unrecovered(dead_letter) || dead_letter.state == DeadLetterState::Requeued =>
+            if !is_unrecovered(dead_letter) || dead_letter.status == DeadLetterStatus::Requeued =>
         {
             None
         }
@@ -238,7 +238,7 @@ fn suggest_remedy(
             if !is_problem {
                 return None;
             }
-            let table = facts.row.table.name();
+            let table = facts.row.table.queue_name();
             let explain = command!("stream blocked {} --table {table}", entry.message_id);
             Some(NextStep::new(&explain, "see why it is stuck"))
         }
@@ -267,7 +267,7 @@ fn message_entry(
     let described = match &entry.content {
         Some(DecodedRow::Read(EntryContent::Row(facts))) => work_row_entry(&facts.row, &state),
         Some(DecodedRow::Read(EntryContent::DeadLetter(dead_letter))) => {
-            dead_letter_entry(dead_letter, &state)
+            dead_letter_entry(dead_letter)
         }
         Some(DecodedRow::Unreadable(unreadable)) => {
             SagaTimelineEntry::new(Some(entry.key.at), "unreadable", unreadable.to_string())
@@ -314,21 +314,19 @@ fn work_row_entry(row: &WorkRow, state: &str) -> SagaTimelineEntry {
         .with_remark(row.error.as_deref().map(short_headline))
 }
 
-fn dead_letter_entry(dead_letter: &DeadLetter, state: &str) -> SagaTimelineEntry {
+fn dead_letter_entry(dead_letter: &DeadLetter) -> SagaTimelineEntry {
     let name = dead_letter
         .perspective_name
         .as_deref()
         .unwrap_or(&dead_letter.message_type);
     let detail = format!(
-        "{} from the {}, {state}{}",
+        "{} from the {}, {}{}",
         short_type(name),
         dead_letter.source_table.short_name(),
+        dead_letter.status.name(),
         error_suffix(dead_letter.error_text.as_deref())
     );
-    let status = match dead_letter.state {
-        DeadLetterState::WillBeRetried(_) => "will be retried",
-        state => state.label(),
-    };
+    let status = dead_letter.status.in_prose();
     SagaTimelineEntry::new(Some(dead_letter.dead_lettered_at), "dead letter", detail)
         .described(format!("{} was dead-lettered ({status})", short_type(name)))
         .with_remark(dead_letter.error_text.as_deref().map(short_headline))

@@ -32,7 +32,7 @@ pub use self::members::{BreakerRows, MemberSelection, SparedPostponements};
 pub use self::no_ops::{count_no_ops, find_handed_over};
 pub use self::progress::{
     OperationProgress, OperationStanding, ResultGroup, fetch_changed_paces, fetch_middle_ordinal,
-    fetch_operation, fetch_results, fetch_standing, fetch_totals,
+    fetch_operation, fetch_outcomes_from, fetch_results, fetch_standing, fetch_totals,
 };
 pub use self::reserve::count_reserved;
 pub use self::selection::{drop_members, keep_members, list_members, select_members};

@@ -6,9 +6,10 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::domain::change::{ChangeAction, ItemResult, ItemTally};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally, ItemTarget};
 use crate::domain::operation::{ApprovalDecision, Contributor, OperationState, OperationWait};
 use crate::domain::recorded::Recorded;
+use crate::domain::tables::ItemTable;
 use crate::error::Result;
 use crate::store::operator::operations::OperationTotals;
 use crate::store::operator::repairs;
@@ -17,6 +18,21 @@ use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
 
 queries! {
+    // Each part is cut by itself, so that both use their keys.
+    OUTCOMES = ["
+        (SELECT i.ordinal, i.named, i.source_table, i.message_id, i.dead_letter_id, i.stream_id,
+                i.result, i.code, i.message, i.after
+         FROM whizbang_operator.items AS i
+         WHERE i.operation_id = $operation AND i.ordinal >= $from::int
+         ORDER BY i.ordinal LIMIT $limit)
+        UNION ALL
+        (SELECT m.ordinal, m.id::text, NULL, NULL, NULL, NULL, 'pending', NULL,
+                'The operation has not reached it yet.', NULL
+         FROM whizbang_operator.members AS m
+         WHERE m.operation_id = $operation AND m.ordinal >= $from
+         ORDER BY m.ordinal LIMIT $limit)
+        ORDER BY ordinal LIMIT $limit"];
+
     MIDDLE_ORDINAL = ["
         SELECT ((min(m.ordinal)::bigint + max(m.ordinal) + 2) / 2)::int
         FROM whizbang_operator.members AS m WHERE m.operation_id = $operation"];
@@ -128,6 +144,53 @@ pub struct ResultGroup {
 pub async fn fetch_results(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<ResultGroup>> {
     let results = statement(RESULTS).param("operation", operation);
     tx.fetch_all("read the items", results).await
+}
+
+#[derive(FromRow)]
+struct OutcomeRow {
+    ordinal: i32,
+    named: String,
+    source_table: Option<Recorded<ItemTable>>,
+    message_id: Option<Uuid>,
+    dead_letter_id: Option<Uuid>,
+    stream_id: Option<Uuid>,
+    result: Recorded<ItemResult>,
+    code: Option<String>,
+    message: Option<String>,
+    after: Option<Json<Value>>,
+}
+
+/// Reads the items of an operation from the ordinal `from` on, each with its ordinal.
+pub async fn fetch_outcomes_from(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    from: i32,
+    limit: i64,
+) -> Result<Vec<(i32, ItemOutcome)>> {
+    let query = statement(OUTCOMES)
+        .param("operation", operation)
+        .param("from", from)
+        .param("limit", limit);
+    tx.allow_slow_transfer();
+    let rows: Vec<OutcomeRow> = tx.fetch_all("read the items", query).await?;
+
+    let to_outcome = |row: OutcomeRow| {
+        let target = row.source_table.zip(row.message_id);
+        let result = row.result.known().unwrap_or(ItemResult::Failed);
+        let outcome = ItemOutcome {
+            target: target.map(|(source_table, message_id)| ItemTarget {
+                source_table,
+                message_id,
+                dead_letter_id: row.dead_letter_id,
+                stream_id: row.stream_id,
+            }),
+            code: row.code,
+            after: row.after.map_or(Value::Null, |after| after.0),
+            ..ItemOutcome::new(row.named, result, row.message.unwrap_or_default())
+        };
+        (row.ordinal, outcome)
+    };
+    Ok(rows.into_iter().map(to_outcome).collect())
 }
 
 /// An operation with its progress and approval state.

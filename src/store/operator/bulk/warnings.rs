@@ -55,7 +55,8 @@ pub fn status_warnings(kinds: &MemberKinds) -> PlanWarnings {
             NextRecovery::InQueue => "already requeued, so their messages will run",
             // Each of these already gets an objection of its own.
             NextRecovery::GivenUp | NextRecovery::Done => continue,
-            next => next.label(),
+            NextRecovery::HeldUntilCampaign => "held until campaign",
+            NextRecovery::Unknown => "unknown",
         };
         *counts.entry(description).or_default() += span.count;
     }

@@ -4,7 +4,7 @@
 SELECT i.ordinal,
 
        -- Where it is now.
-       CASE WHEN NOT newest.is_purged THEN state_of(stored) END AS state,
+       CASE WHEN NOT newest.is_purged THEN status_of(stored) END AS status,
        CASE WHEN stored.next_recovery_at > now() THEN stored.next_recovery_at END AS due_at,
        (newest.is_purged AND NOT was_closed_by_recovery(newest) AND NOT is_replaced(newest)) IS TRUE AS was_discarded,
 

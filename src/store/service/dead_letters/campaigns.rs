@@ -152,7 +152,8 @@ fn release_unsupported(service: &str) -> Error {
          0.2350.0 or later"
     ))
     .hint(
-        "upgrade the service's Whizbang library, or replay them with `--status held` and a filter",
+        "upgrade the service's Whizbang library, or replay them with `--status needs-decision` \
+         and a filter",
     )
 }
 

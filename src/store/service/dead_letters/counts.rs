@@ -3,7 +3,7 @@
 use sqlx::FromRow;
 
 use crate::base::instant::Instant;
-use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
+use crate::domain::dead_letter_status::{DeadLetterStatus, DeadLetterTotals};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::age_bounds;
 use crate::error::Result;
@@ -16,8 +16,8 @@ use crate::store::service::partial_reads;
 queries! {
     HISTOGRAM = [FILTERED_DEAD_LETTERS, include_str!("counts/histogram.sql")],
         needs: ["wh_dead_letters"];
-    STATES = [FILTERED_DEAD_LETTERS, "
-        SELECT state_of(d) AS state, count(*) AS count, count(overdue_since(d)) AS overdue
+    STATUSES = [FILTERED_DEAD_LETTERS, "
+        SELECT status_of(d) AS status, count(*) AS count, count(overdue_since(d)) AS overdue
         FROM passing AS d GROUP BY 1"],
         needs: ["wh_dead_letters"];
 }
@@ -30,7 +30,6 @@ pub enum DeadLetterCountBy {
     /// The message's type, without its assembly's version.
     Type,
     VersionedType,
-    /// recovery_status, as its number.
     Status,
     /// The build of the service.
     Generation,
@@ -52,7 +51,6 @@ pub struct DeadLetterCount {
     pub count: i64,
     /// How many need a decision: they are undecided, and the service will not recover them.
     pub needs_decision: i64,
-    pub held_until_deploy: i64,
     pub oldest: Option<Instant>,
     pub newest: Option<Instant>,
     /// The number of groups, including those beyond the limit.
@@ -90,15 +88,15 @@ pub async fn count(
 }
 
 #[derive(FromRow)]
-struct StateCount {
+struct StatusCount {
     #[sqlx(try_from = "String")]
-    state: DeadLetterState,
+    status: DeadLetterStatus,
     count: i64,
     overdue: i64,
 }
 
-/// Counts the matching dead letters in each state. This reads the whole table.
-pub async fn count_states(
+/// Counts the matching dead letters with each status. This reads the whole table.
+pub async fn count_statuses(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
 ) -> Result<DeadLetterTotals> {
@@ -106,17 +104,17 @@ pub async fn count_states(
     let admitted = verdict_filter::admitted_dead_letters(tx, filter).await?;
 
     let query =
-        filters::bind_dead_letter_filter(STATES, filter, &admitted, FilterContext::from_tx(tx));
-    let counts: Vec<StateCount> = tx.fetch_all("count the dead letters", query).await?;
+        filters::bind_dead_letter_filter(STATUSES, filter, &admitted, FilterContext::from_tx(tx));
+    let counts: Vec<StatusCount> = tx.fetch_all("count the dead letters", query).await?;
 
     let mut totals = DeadLetterTotals::default();
-    for StateCount {
-        state,
+    for StatusCount {
+        status,
         count,
         overdue,
     } in counts
     {
-        totals.add_many(state, count.unsigned_abs());
+        totals.add_many(status, count.unsigned_abs());
         totals.overdue += overdue.unsigned_abs();
     }
     Ok(totals)

@@ -35,7 +35,7 @@ queries! {
     COUNT_SKIPPED = ["
         SELECT count(*)
         FROM dead_letters_part AS d
-        WHERE d.dead_lettered_at > $running_since AND state_of(d) = 'will-be-retried'
+        WHERE d.dead_lettered_at > $running_since AND status_of(d) = 'will-be-retried'
           AND has_begun_receptors(d)"],
         needs: ["wh_dead_letters"];
 }

@@ -5,7 +5,6 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::filter::DeadLetterFilter;
-use crate::domain::status::RecoveryStatus;
 use crate::domain::status_filter::StatusFilter;
 use crate::error::Result;
 use crate::store::postgres::read::{DecodedRow, ReadTx, columns};
@@ -43,13 +42,11 @@ pub async fn list(
 ) -> Result<Vec<(DuePosition, DecodedRow<DeadLetter>)>> {
     tx.capabilities().require_dead_letters()?;
 
-    // Only pending and recovering dead letters can be due. `DUE` checks that itself, so this
-    // stricter filter is used only to choose which part of a very large table to read.
+    // `DUE` checks what is due, so this filter is used only to choose which part of a very large
+    // table to read.
     let mut open_filter = filter.clone();
     if open_filter.statuses.is_empty() {
-        open_filter.statuses = [RecoveryStatus::PENDING, RecoveryStatus::RECOVERING]
-            .map(StatusFilter::Stored)
-            .into();
+        open_filter.statuses = vec![StatusFilter::WILL_BE_RETRIED];
     }
     let is_partial = partial_reads::narrow_dead_letters(tx, &open_filter).await?;
     if is_partial {

@@ -7,6 +7,7 @@ pub mod damage;
 pub mod due;
 pub mod groups;
 pub mod incarnations;
+pub mod lookahead;
 pub mod replay_facts;
 pub mod replay_order;
 pub mod replay_owners;
@@ -27,7 +28,7 @@ use super::partial_reads;
 use super::writes::rows;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::message;
@@ -39,12 +40,14 @@ use crate::domain::tables::SourceTable;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::lenient::{DeepJson, LossyText};
-use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::query::{NOTHING, Query};
 use crate::store::postgres::read::{DecodedRow, ReadTx, UnreadableRow};
 use crate::store::postgres::statement::{Statement, statement};
 
 /// From how many rows a page, with its error texts, can take long on a slow link.
 const MANY_ROWS: i64 = 200;
+
+const PAGE: &str = include_str!("page.sql");
 
 queries! {
     POSTPONEMENTS = ["
@@ -55,7 +58,13 @@ queries! {
         WHERE d.dead_letter_id = ANY ($ids)"],
         needs: ["wh_dead_letters"];
 
-    LIST = [FILTERED_DEAD_LETTERS, include_str!("list.sql")], needs: ["wh_dead_letters"];
+    HOLDERS = ["
+        SELECT d.dead_letter_id, hold.actor
+        FROM wh_dead_letters AS d CROSS JOIN LATERAL letter_postponement_of(d) AS hold
+        WHERE d.dead_letter_id = ANY ($ids) AND hold.actor IS NOT NULL"],
+        needs: ["wh_dead_letters"];
+
+    LIST = [FILTERED_DEAD_LETTERS, PAGE, include_str!("list.sql")], needs: ["wh_dead_letters"];
     BY_ID = [include_str!("by_id.sql")], needs: ["wh_dead_letters"];
     CANDIDATES = [REQUESTED_MESSAGES, include_str!("candidates.sql")], needs: ["wh_dead_letters"];
     BACK_IN_WORK = [include_str!("back_in_work.sql")], needs: ["wh_dead_letters"];
@@ -96,26 +105,67 @@ pub async fn list(
     order: TimeOrder,
     after: Option<(DeadLetterPosition, bool)>,
     limit: i64,
-) -> Result<Vec<(DeadLetterPosition, DecodedRow<DeadLetter>)>> {
+) -> Result<Vec<ListedLetter>> {
+    let page = PageRequest {
+        filter,
+        order,
+        after,
+        limit,
+    };
+    list_among(tx, page, &AdmittedRows::ANY).await
+}
+
+pub type ListedLetter = (DeadLetterPosition, DecodedRow<DeadLetter>);
+
+/// The arguments of [`list`].
+#[derive(Clone, Copy)]
+pub struct PageRequest<'a> {
+    pub filter: &'a DeadLetterFilter,
+    pub order: TimeOrder,
+    pub after: Option<(DeadLetterPosition, bool)>,
+    pub limit: i64,
+}
+
+impl PageRequest<'_> {
+    fn is_ordered_by_id(&self) -> bool {
+        self.after
+            .is_some_and(|(position, _)| position.dead_lettered_at.is_none())
+    }
+
+    /// Binds the parameters of `page.sql`.
+    fn bind(&self, query: Query, admitted: &AdmittedRows, tx: &ReadTx<'_>) -> Statement {
+        let previous = self.after.map(|(position, _)| position);
+        let previous_time = previous.and_then(|position| position.dead_lettered_at);
+
+        filters::bind_dead_letter_filter(query, self.filter, admitted, FilterContext::from_tx(tx))
+            .param("after_time", previous_time.unwrap_or(Instant::NegInfinity))
+            .param("after_id", previous.map(|position| position.id))
+            .param(
+                "inclusive",
+                self.after.is_some_and(|(_, inclusive)| inclusive),
+            )
+            .param("limit", self.limit)
+            .param("newest_first", self.order == TimeOrder::Newest)
+            .param("by_id_alone", self.is_ordered_by_id())
+    }
+}
+
+async fn list_among(
+    tx: &mut ReadTx<'_>,
+    page: PageRequest<'_>,
+    admitted: &AdmittedRows,
+) -> Result<Vec<ListedLetter>> {
+    let PageRequest {
+        filter,
+        order,
+        limit,
+        ..
+    } = page;
     tx.capabilities().require_dead_letters()?;
     filters::require_evaluable(tx, filter)?;
     let omission = partial_reads::narrow_search(tx, filter, order).await?;
 
-    let previous = after.map(|(position, _)| position);
-    let is_ordered_by_id = previous.is_some_and(|position| position.dead_lettered_at.is_none());
-    let previous_time = previous.and_then(|position| position.dead_lettered_at);
-    let list = filters::bind_dead_letter_filter(
-        LIST,
-        filter,
-        &AdmittedRows::ANY,
-        FilterContext::from_tx(tx),
-    )
-    .param("after_time", previous_time.unwrap_or(Instant::NegInfinity))
-    .param("after_id", previous.map(|position| position.id))
-    .param("inclusive", after.is_some_and(|(_, inclusive)| inclusive))
-    .param("limit", limit)
-    .param("newest_first", order == TimeOrder::Newest)
-    .param("by_id_alone", is_ordered_by_id);
+    let list = page.bind(LIST, admitted, tx);
     if limit > MANY_ROWS {
         tx.allow_slow_transfer();
     }
@@ -131,7 +181,7 @@ pub async fn list(
     }
 
     let position = |listed: ListedAt| DeadLetterPosition {
-        dead_lettered_at: if is_ordered_by_id {
+        dead_lettered_at: if page.is_ordered_by_id() {
             None
         } else {
             Some(listed.dead_lettered_at)
@@ -437,7 +487,7 @@ pub async fn find_never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Resu
 pub async fn find_edited(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Result<Vec<Uuid>> {
     let given_up = letters
         .iter()
-        .filter(|it| it.state == DeadLetterState::GivenUp);
+        .filter(|it| it.status == DeadLetterStatus::GivenUp);
     let ids = Vec::from_iter(given_up.map(|letter| letter.dead_letter_id));
     if ids.is_empty() {
         return Ok(ids);
@@ -487,6 +537,25 @@ pub async fn add_recorded_decisions(
     Ok(())
 }
 
+/// Finds who has last held or promoted each of these dead letters, if that is recorded.
+pub async fn fetch_holders(
+    tx: &mut ReadTx<'_>,
+    letters: impl Iterator<Item = &DeadLetter>,
+) -> Result<BTreeMap<Uuid, String>> {
+    let held = letters.filter(|letter| letter.status.is_postponed());
+    let ids = Vec::from_iter(held.map(|letter| letter.dead_letter_id));
+    if ids.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let query = statement(HOLDERS).param("ids", &ids[..]);
+    let holders: Vec<(Uuid, LossyText)> = tx.fetch_all("look up who holds them", query).await?;
+    let holders = holders.into_iter();
+    Ok(holders
+        .filter_map(|(id, actor)| Some((id, Option::from(actor)?)))
+        .collect())
+}
+
 /// Reads every postponement of these dead letters, with the id and whether it is the last one.
 pub async fn fetch_postponement_layers(
     tx: &mut ReadTx<'_>,
@@ -507,10 +576,10 @@ fn decode_postponement(row: &PgRow) -> Result<Option<Postponement>, sqlx::Error>
     Ok(json.map(|json| json.0))
 }
 
-/// Decodes the `state` column.
-fn decode_state(row: &PgRow) -> Result<DeadLetterState, sqlx::Error> {
-    let name: String = row.try_get("state")?;
-    DeadLetterState::try_from(name).map_err(|error| sqlx::Error::Decode(error.into()))
+/// Decodes the `status` column.
+fn decode_status(row: &PgRow) -> Result<DeadLetterStatus, sqlx::Error> {
+    let name: String = row.try_get("status")?;
+    DeadLetterStatus::try_from(name).map_err(|error| sqlx::Error::Decode(error.into()))
 }
 
 impl FromRow<'_, PgRow> for DeadLetter {
@@ -536,7 +605,7 @@ impl FromRow<'_, PgRow> for DeadLetter {
             recovered_at: row.try_get("recovered_at")?,
             generation: row.try_get("generation")?,
             disposition: Disposition::from_i32(row.try_get("disposition")?),
-            state: decode_state(row)?.due_at(next_recovery_at),
+            status: decode_status(row)?,
             next_recovery: NextRecovery::from_name(row.try_get("next_recovery")?, next_recovery_at),
             is_detached: row.try_get("is_detached")?,
             replaced_by: row.try_get("replaced_by")?,

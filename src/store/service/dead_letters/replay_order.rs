@@ -9,6 +9,7 @@ use uuid::Uuid;
 use super::replay_facts::bind_outbox_line;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recorded::Recorded;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
@@ -311,8 +312,8 @@ pub async fn fetch_followers(
 pub struct LeftBehind {
     pub dead_letter_id: Uuid,
     pub stream_id: Uuid,
-    /// Its state, as `--status` spells it.
-    pub state: String,
+    #[sqlx(try_from = "String")]
+    pub status: DeadLetterStatus,
     /// Whether the replay selected it, but didn't requeue it.
     pub was_skipped: bool,
 }

@@ -19,7 +19,7 @@ queries! {
     // Those of the dead letters that whizbang purged unrecovered.
     PURGED = ["
         SELECT d.dead_letter_id AS id FROM purged_letters AS d
-         WHERE d.dead_letter_id = ANY ($dead_letters::uuid[]) AND has_status(d, 'given-up')"];
+         WHERE d.dead_letter_id = ANY ($dead_letters::uuid[]) AND has_recovery_status(d, 'given-up')"];
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -10,7 +10,7 @@ use sqlx::{FromRow, Row};
 
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::RecoveryRules;
-use crate::domain::dead_letter_state::{DeadLetterState, DeadLetterTotals};
+use crate::domain::dead_letter_status::{DeadLetterStatus, DeadLetterTotals};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recorded::Recorded;
 use crate::domain::status::RecoveryStatus;
@@ -31,10 +31,10 @@ pub const HOURS: usize = 24;
 /// Dead letters that share all attributes by which they are counted.
 #[derive(Clone, Debug)]
 struct TotalsBucket {
-    state: DeadLetterState,
-    is_undecided: bool,
+    status: DeadLetterStatus,
+    is_held_indefinitely: bool,
     could_run_again: bool,
-    status: RecoveryStatus,
+    recovery_status: RecoveryStatus,
     reason: FailureReason,
     source_table: Recorded<SourceTable>,
     hours_ago: Option<usize>,
@@ -55,17 +55,17 @@ struct TotalsBucket {
 
 impl TotalsBucket {
     fn is_held_until_deploy(&self) -> bool {
-        self.state == DeadLetterState::HeldUntilDeploy
+        self.status == DeadLetterStatus::OnHold && !self.is_held_indefinitely
     }
 
     fn will_be_retried(&self) -> bool {
-        matches!(self.state, DeadLetterState::WillBeRetried(_))
+        self.status == DeadLetterStatus::WillBeRetried
     }
 }
 
 #[derive(Clone, Copy, Debug)]
 pub struct StatusCount {
-    pub status: RecoveryStatus,
+    pub status: DeadLetterStatus,
     pub count: i64,
     pub oldest: Instant,
     pub newest: Instant,
@@ -118,7 +118,7 @@ pub fn count_query(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> 
 
 impl DeadLetterVitals {
     pub fn by_status(&self) -> Vec<StatusCount> {
-        let mut counts: BTreeMap<RecoveryStatus, StatusCount> = BTreeMap::new();
+        let mut counts: BTreeMap<DeadLetterStatus, StatusCount> = BTreeMap::new();
         for bucket in &self.buckets {
             let total = counts.entry(bucket.status).or_insert(StatusCount {
                 status: bucket.status,
@@ -134,11 +134,15 @@ impl DeadLetterVitals {
         counts.into_values().collect()
     }
 
+    pub fn count_with_recovery_status(&self, status: RecoveryStatus) -> i64 {
+        self.sum(|bucket| bucket.recovery_status == status)
+    }
+
     /// Counts by failure reason, largest first. Excludes the closed dead letters.
     pub fn unrecovered_by_reason(&self) -> Vec<(FailureReason, i64)> {
         let mut counts: BTreeMap<FailureReason, i64> = BTreeMap::new();
         for bucket in &self.buckets {
-            if !bucket.state.is_closed() {
+            if !bucket.status.is_closed() {
                 *counts.entry(bucket.reason).or_default() += bucket.count;
             }
         }
@@ -148,10 +152,10 @@ impl DeadLetterVitals {
         counts
     }
 
-    pub fn by_state(&self) -> DeadLetterTotals {
+    pub fn totals(&self) -> DeadLetterTotals {
         let mut totals = DeadLetterTotals::default();
         for bucket in &self.buckets {
-            totals.add_many(bucket.state, bucket.count.unsigned_abs());
+            totals.add_many(bucket.status, bucket.count.unsigned_abs());
             totals.overdue += bucket.overdue.unsigned_abs();
         }
         totals
@@ -159,7 +163,7 @@ impl DeadLetterVitals {
 
     /// Counts the dead letters that `--status undecided` matches.
     pub fn undecided_count(&self) -> i64 {
-        self.sum(|bucket| bucket.is_undecided)
+        self.sum(|bucket| bucket.status.is_undecided())
     }
 
     /// Counts the undecided dead letters that the service will recover automatically.
@@ -197,7 +201,7 @@ impl DeadLetterVitals {
     }
 
     pub fn needs_decision_count(&self) -> i64 {
-        self.sum(|bucket| bucket.state == DeadLetterState::NeedsDecision)
+        self.sum(|bucket| bucket.status == DeadLetterStatus::NeedsDecision)
     }
 
     pub fn held_until_deploy_count(&self) -> i64 {
@@ -224,8 +228,7 @@ impl DeadLetterVitals {
     /// Returns how many dead letters are on hold or promoted, and when the oldest of them was
     /// dead-lettered.
     pub fn on_hold(&self) -> Option<(i64, Instant)> {
-        let is_held =
-            |bucket: &TotalsBucket| bucket.state.is_postponed() && !bucket.is_held_until_deploy();
+        let is_held = |bucket: &TotalsBucket| bucket.status.is_postponed();
         let oldest = self
             .buckets
             .iter()
@@ -236,13 +239,16 @@ impl DeadLetterVitals {
         Some((self.sum(is_held), oldest))
     }
 
-    /// The words for the dead letters that [`on_hold`](Self::on_hold) counts.
-    pub fn describe_hold(&self) -> &'static str {
-        match self.by_state() {
-            DeadLetterTotals { promoted: 0, .. } => "on hold",
-            DeadLetterTotals { on_hold: 0, .. } => "promoted",
-            _ => "on hold or promoted",
-        }
+    /// The statuses of the dead letters that [`on_hold`](Self::on_hold) counts.
+    pub fn held_statuses(&self) -> Vec<DeadLetterStatus> {
+        let statuses = self.by_status().into_iter().map(|it| it.status);
+        statuses.filter(|status| status.is_postponed()).collect()
+    }
+
+    /// Those statuses in words, as in `on hold or promoted`.
+    pub fn describe_hold(&self) -> String {
+        let words = self.held_statuses().into_iter().map(|it| it.in_prose());
+        Vec::from_iter(words).join(" or ")
     }
 
     /// How many were dead-lettered in each of the last [`HOURS`] hours, the oldest first.
@@ -277,10 +283,10 @@ impl FromRow<'_, PgRow> for TotalsBucket {
         let hours_ago: Option<i32> = row.try_get("hours_ago")?;
 
         Ok(Self {
-            state: super::decode_state(row)?,
-            is_undecided: row.try_get("is_undecided")?,
+            status: super::decode_status(row)?,
+            is_held_indefinitely: row.try_get("is_held_indefinitely")?,
             could_run_again: row.try_get("could_run_again")?,
-            status: RecoveryStatus::from_i32(row.try_get("recovery_status")?),
+            recovery_status: RecoveryStatus::from_i32(row.try_get("recovery_status")?),
             reason: FailureReason::from_i32(row.try_get("failure_reason")?),
             source_table: row.try_get("source_table")?,
             hours_ago: hours_ago.and_then(|ago| usize::try_from(ago).ok()),

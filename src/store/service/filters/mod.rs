@@ -19,6 +19,7 @@ use crate::base::glob::Glob;
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::domain::attempt_limit::PoisonThreshold;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::exclusion::Exclusions;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::status::RecoveryStatus;
@@ -64,17 +65,18 @@ pub(in crate::store) fn bind_dead_letter_filter(
     context: FilterContext,
 ) -> Statement {
     let tables = filter.tables.iter().map(|table| table.wh_name()).collect();
-    let statuses = || filter.statuses.iter().copied();
-    let stored_statuses = statuses()
-        .filter_map(StatusFilter::stored_status)
-        .map(RecoveryStatus::as_i32)
-        .collect();
-    let named_statuses = statuses().flat_map(StatusFilter::sql_names).collect();
+    let selected = || filter.statuses.iter().copied();
+    let names = selected().map(StatusFilter::name).collect();
+    let statuses = selected().flat_map(StatusFilter::statuses);
+    let statuses = statuses.map(DeadLetterStatus::name).collect();
+    let recovery_statuses = selected().filter_map(StatusFilter::recovery_status);
+    let recovery_statuses = recovery_statuses.map(RecoveryStatus::as_i32).collect();
 
     let statement = bind_message_filter(query, &filter.messages, context.now, context.cutoff)
         .param("tables", non_empty(tables))
-        .param("stored_statuses", non_empty(stored_statuses))
-        .param("named_statuses", non_empty(named_statuses))
+        .param("status_names", non_empty(names))
+        .param("statuses", non_empty(statuses))
+        .param("recovery_statuses", non_empty(recovery_statuses))
         .param("generations", non_empty(filter.generations.clone()))
         .param("admitted_ids", admitted.dead_letter_ids());
     bind_exclusions(statement, &filter.messages.exclusions)

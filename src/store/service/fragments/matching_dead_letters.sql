@@ -20,14 +20,14 @@
             WHEN 'replaced' = ANY ($no_op_states) AND is_replaced(d) THEN 'replaced'
             WHEN 'requeued' = ANY ($no_op_states) AND is_back_in_queue(d) AND waits_in_work_table(d) THEN 'requeued'
             WHEN 'requeued' = ANY ($no_op_states) AND is_detached(d) THEN 'requeued'
-            WHEN 'handed-over' = ANY ($no_op_states) AND recovery_follows_message() AND is_received(d) AND has_status(d, 'pending')
+            WHEN 'handed-over' = ANY ($no_op_states) AND recovery_follows_message() AND is_received(d) AND has_recovery_status(d, 'pending')
                  AND has_disposition(d, 'retry-now') AND d.recovery_attempts = 0 AND (d.next_recovery_at > now()) IS NOT TRUE
                  AND d.dead_letter_id <> ALL ($taken_back::uuid[]) THEN 'handed-over'
             WHEN 'edited' = ANY ($no_op_states) AND edited_copy_of(d) IS NOT NULL THEN 'edited'
             WHEN 'given-up' = ANY ($no_op_states) AND is_given_up(d) THEN 'given-up'
-            WHEN 'given-up-by-operator' = ANY ($no_op_states) AND has_status(d, 'given-up')
+            WHEN 'given-up-by-operator' = ANY ($no_op_states) AND has_recovery_status(d, 'given-up')
                  AND has_disposition(d, 'mark-permanently-failed') THEN 'given-up-by-operator'
-            WHEN 'given-up-by-service' = ANY ($no_op_states) AND has_status(d, 'given-up')
+            WHEN 'given-up-by-service' = ANY ($no_op_states) AND has_recovery_status(d, 'given-up')
                  AND NOT has_disposition(d, 'mark-permanently-failed') THEN 'given-up-by-service'
             WHEN 'held-by-operator' = ANY ($no_op_states) AND has_own_postponement(d, postponed, 'held') THEN 'held-by-operator'
             WHEN 'held-until-deploy' = ANY ($no_op_states) AND has_own_postponement(d, postponed, 'held-until-deploy')

@@ -17,8 +17,8 @@ WITH passing AS NOT MATERIALIZED (
       AND ($newer_than::timestamptz IS NULL OR d.dead_lettered_at > $newer_than)
       AND ($wanted_values::jsonb IS NULL OR holds_for_each($wanted_values, dead_letter_has_value(d)))
       AND ($tables::text[] IS NULL OR d.source_table = ANY ($tables))
-      AND ($stored_statuses::int[] IS NULL AND $named_statuses::text[] IS NULL
-           OR has_any_status(d, $stored_statuses, $named_statuses))
+      AND ($status_names::text[] IS NULL OR has_named_status(d, $statuses::text[], $status_names)
+           OR has_recorded_status(d, $recovery_statuses::int[], $status_names))
       AND ($generations::text[] IS NULL OR d.generation = ANY ($generations))
       -- Those that meet the conditions on signatures and verdicts, which verdict_filter/mod.rs evaluates.
       AND ($admitted_ids::uuid[] IS NULL OR d.dead_letter_id = ANY ($admitted_ids))

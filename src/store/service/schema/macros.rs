@@ -149,11 +149,13 @@ type BuiltIn = fn(&[&str], SchemaTraits) -> Option<String>;
 
 /// Returns the function that expands the built-in macro `name`.
 ///
-/// `has_status(d, 'pending', 'held')` tells whether a dead letter has one of these statuses, and
+/// `has_recovery_status(d, 'pending', 'held')` tells whether a dead letter has one of these statuses, and
 /// `status_code('held')` is the stored number. Dispositions and failure reasons work the same way.
 fn built_in(name: &str) -> Option<BuiltIn> {
     Some(match name {
-        "has_status" => |args, _| has_code(args, "recovery_status", RecoveryStatus::as_i32),
+        "has_recovery_status" => {
+            |args, _| has_code(args, "recovery_status", RecoveryStatus::as_i32)
+        }
         "has_disposition" => |args, _| has_code(args, "operator_disposition", Disposition::as_i32),
         "has_reason" => |args, _| has_code(args, "failure_reason", FailureReason::as_i32),
         "has_effect" => |args, _| has_effect(args),
@@ -309,7 +311,8 @@ mod tests {
 
     #[test]
     fn only_a_whole_name_with_the_right_arguments_is_a_macro() {
-        let other = "SELECT my_payload_of(a), payload_of, payload_of(a, b), has_status(d, 'hold')";
+        let other =
+            "SELECT my_payload_of(a), payload_of, payload_of(a, b), has_recovery_status(d, 'hold')";
         assert_eq!(expanded(other), other);
     }
 
@@ -324,7 +327,7 @@ mod tests {
     #[test]
     fn names_stand_for_stored_numbers() {
         assert_eq!(
-            expanded("has_status(d, 'recovered', 'given-up')"),
+            expanded("has_recovery_status(d, 'recovered', 'given-up')"),
             "(d.recovery_status IN (3, 4))"
         );
     }

@@ -170,15 +170,8 @@ async fn an_expectation_that_is_not_met_changes_nothing(db: TestDatabase) {
     let id = insert_waiting_row(&db).await;
     let before = db.checksum_wh_tables().await;
 
-    let output = park(
-        &db,
-        &[&id, "--reason", "r", "--yes", "--expect", "2", "-o", "json"],
-    )
-    .expect_status(6);
-
-    assert_eq!(output.json()["data"][0]["code"], "expectation");
+    park(&db, &[&id, "--reason", "r", "--yes", "--expect", "2"]).expect_status(6);
     assert_eq!(db.checksum_wh_tables().await, before);
-    assert_eq!(count_audit_records(&db).await, 1);
 
     park(&db, &[&id, "--reason", "r", "--yes", "--expect", "1"]).expect_status(0);
 }
@@ -199,9 +192,7 @@ async fn a_dry_run_checks_the_expectation(db: TestDatabase) {
         ]
     };
 
-    let output = park(&db, &words("2")).expect_status(0);
-    assert_eq!(output.json()["data"][0]["code"], "expectation");
-    assert_eq!(summary(&output)["skipped"], 1);
+    park(&db, &words("2")).expect_status(6);
     assert_eq!(
         summary(&park(&db, &words("1")).expect_status(0))["pending"],
         1

@@ -402,7 +402,7 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
                 .reason([1, 5][nth % 2])
                 .attempts([0, 10, 12][nth % 3])
                 .generation(["1.4.2", "1.4.3"][nth % 2])
-                .status([0, 2, 4][nth % 3])
+                .status([0, 2, 2][nth % 3])
                 .metadata(serde_json::json!({"tenant": nth % 2}));
 
             db.insert(if nth < 2 {
@@ -427,7 +427,7 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
         (&["--destination", "orders"], 6),
         (&["--perspective", "Order*"], 6),
         (&["--stream", &stream], 6),
-        (&["--status", "held", "--status", "given-up"], 12),
+        (&["--status", "needs-decision", "--status", "given-up"], 12),
         (&["--generation", "1.4.3"], 9),
         (&["--signature", signature], 9),
         (&["--error-contains", "too long"], 9),

@@ -57,8 +57,7 @@ async fn a_filter_says_what_it_leaves_out_and_an_id_what_it_overrides(db: TestDa
     let parked = db.insert(failed()).await;
     change(&db, COLLEAGUE, &format!("park {parked}")).expect_status(0);
 
-    // A script may count the matches with a list, which includes all three.
-    screens.add(&change(&db, ME, "retry --all --expect 3").expect_status(0));
+    screens.add(&change(&db, ME, "retry --all --expect 1").expect_status(0));
     for id in [scheduled, parked] {
         let preview = change(&db, ME, &format!("retry {id} --dry-run"));
         screens.add_stderr(&preview.expect_status(0));
@@ -474,7 +473,7 @@ async fn a_stored_plan_skips_what_was_postponed_with_sql_since(db: TestDatabase)
 async fn a_stored_plan_skips_a_dead_letter_that_was_held_with_sql_since(db: TestDatabase) {
     for (verb, status) in [
         ("dlq give-up --all", 3),
-        ("dlq give-up --status pending", 3),
+        ("dlq give-up --status will-be-retried", 3),
         ("dlq give-up --all --include-postponed", 0),
     ] {
         db.insert(DeadLetter::outbox_without_stream()).await;

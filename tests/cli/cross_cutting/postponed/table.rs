@@ -244,17 +244,10 @@ impl Case for Dead {
                 "dlq give-up FILTER --status needs-decision --status undecided",
                 POSTPONED_LETTERS,
             ),
-            (
-                "dlq give-up FILTER --status held --status pending",
-                POSTPONED_LETTERS,
-            ),
-            (
-                "replay FILTER --status held --status pending",
-                POSTPONED_LETTERS,
-            ),
+            ("replay FILTER --status undecided", POSTPONED_LETTERS),
             ("replay FILTER --override-disposition", POSTPONED_LETTERS),
             (
-                "replay FILTER --status on-hold --status undecided",
+                "replay FILTER --status on-hold,promoted,undecided",
                 STOPPED_BY_OTHERS,
             ),
             ("dlq give-up IDS", STOPPED_BY_OTHERS),

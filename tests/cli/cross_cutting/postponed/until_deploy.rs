@@ -1,6 +1,4 @@
-//! A hold until the next deploy is shown as a decision, and counted as released.
-
-use serde_json::json;
+//! A hold until the next deploy has the status of any other hold.
 
 use super::{COLLEAGUE, ME, change};
 use crate::support::command::{Output, Whizbang};
@@ -29,9 +27,9 @@ async fn hold_one(db: &TestDatabase, actor: &str) -> Output {
 async fn screens_show_it_as_a_decision(db: TestDatabase) {
     let result = hold_one(&db, COLLEAGUE).await;
 
-    run(&db, result.next_steps()[0]).assert_stdout_contains("held until deploy");
+    run(&db, result.next_steps()[0]).assert_stdout_contains("on-hold");
     let overview = run(&db, "overview");
-    overview.assert_stdout_contains("1 dead letter is held until deploy");
+    overview.assert_stdout_contains("1 hold is meant to last until the next deploy");
     for line in ["overview", "dlq list", "dlq groups", "dlq histogram"] {
         let output = run(&db, line);
         let text = output.stdout.clone() + &output.stderr;
@@ -44,7 +42,7 @@ async fn screens_show_it_as_a_decision(db: TestDatabase) {
 async fn it_outlasts_a_note_but_not_a_later_attempt(db: TestDatabase) {
     hold_one(&db, COLLEAGUE).await;
     let count = || {
-        let ids = run(&db, "dlq list --status held-until-deploy -o ids");
+        let ids = run(&db, "dlq list --status on-hold -o ids");
         ids.stdout.lines().count()
     };
 
@@ -74,28 +72,24 @@ async fn the_overview_says_if_a_deploy_will_not_release_it(db: TestDatabase) {
 }
 
 #[suite::test(any_era)]
-async fn released_statuses_fields_and_checks_count_it_as_undecided(db: TestDatabase) {
+async fn filters_fields_and_checks_count_it_as_on_hold(db: TestDatabase) {
     hold_one(&db, COLLEAGUE).await;
 
     let hold: String = db
         .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
         .await;
     let each = run(&db, &format!("audit show {hold} --each -o json"));
-    assert_eq!(each.json()["data"][0]["outcome"], "needs a decision");
-    assert_eq!(
-        run(&db, "report -o json").json()["data"][0]["on_hold"],
-        json!([])
-    );
-    for (status, count) in [("needs-decision", 1), ("undecided", 1), ("on-hold", 0)] {
+    assert_eq!(each.json()["data"][0]["outcome"], "on-hold");
+    let report = run(&db, "report -o json").json();
+    assert_eq!(report["data"][0]["on_hold"].as_array().unwrap().len(), 1);
+    for (status, count) in [("needs-decision", 0), ("undecided", 0), ("on-hold", 1)] {
         let ids = run(&db, &format!("dlq list --status {status} -o ids"));
         assert_eq!(ids.stdout.lines().count(), count, "{status}");
     }
     for line in ["dlq groups -o json", "dlq histogram -o json"] {
-        assert_eq!(run(&db, line).json()["data"][0]["needs_you"], 1, "{line}");
+        assert_eq!(run(&db, line).json()["data"][0]["needs_you"], 0, "{line}");
     }
-    run(&db, "overview -o json").assert_stdout_contains("1 dead letter needs a decision");
-    let check = run(&db, "check dead-letters").expect_status(1);
-    check.assert_stdout_contains("1 open dead letter, which needs a decision");
+    run(&db, "check dead-letters").expect_status(0);
 }
 
 #[suite::test(any_era)]
@@ -116,12 +110,12 @@ async fn the_triage_screen_lists_it_apart(db: TestDatabase) {
     db.insert(declined()).await;
 
     let mut screen = crate::watch::open_screen(&db, &["--actor", ME]);
-    screen.expect_number("Held until deploy", Some(1));
+    screen.expect_number("On hold", Some(1));
     screen.select_problem("Dead letters");
     screen.use_offer("x give up");
     screen.confirm("final");
 
     screen.expect_number("Dead letters", None);
-    screen.expect_number("Held until deploy", Some(1));
+    screen.expect_number("On hold", Some(1));
     screen.quit();
 }

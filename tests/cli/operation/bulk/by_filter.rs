@@ -331,7 +331,7 @@ async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
     let needed = "--allow-unknown-order --override-disposition";
 
     let args = ["replay", "--type", "Bulk.Flags", "--allow-lossy"];
-    let by_status = ["--status", "pending", "--status", "given-up", "--dry-run"];
+    let by_status = ["--status", "undecided", "--status", "given-up", "--dry-run"];
     let dry_run = change_command(&db, &[&args[..], &by_status].concat())
         .run()
         .expect_status(0);

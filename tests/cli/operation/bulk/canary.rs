@@ -236,7 +236,7 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
         let selection = if by_id {
             &ids[..]
         } else {
-            &["--type", "Bulk.*", "--status", "pending"]
+            &["--type", "Bulk.*", "--status", "undecided"]
         };
         let planned = change_command(&db, &[&args[..], selection].concat())
             .run()

@@ -125,7 +125,7 @@ async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
         "--expect",
         "510",
         "--status",
-        "pending",
+        "undecided",
         "--max-waiting",
         "100000",
         "--no-waves",

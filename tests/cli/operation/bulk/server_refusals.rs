@@ -157,7 +157,14 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
     let rest = change_command(
         &db,
         &[
-            &["replay", "--type", "Bulk.*", "--status", "pending", "--yes"],
+            &[
+                "replay",
+                "--type",
+                "Bulk.*",
+                "--status",
+                "undecided",
+                "--yes",
+            ],
             &OVERRIDES[..],
         ]
         .concat(),

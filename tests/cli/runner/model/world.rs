@@ -121,7 +121,7 @@ impl World {
             }
             Step::RequestReplay => {
                 self.start_runner().await;
-                let filter = ["--status", "pending", "--rate", "2/s", "--chunk", "1"];
+                let filter = ["--status", "undecided", "--rate", "2/s", "--chunk", "1"];
                 self.request(&[&["replay"], &filter[..]].concat()).await;
             }
             Step::Approve(index) => self.decide("approve", index).await,

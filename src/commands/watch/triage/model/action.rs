@@ -116,12 +116,6 @@ impl ActionKey {
             Self::Pause if selection.problem.id == ProblemId::OnHold => {
                 return Err("These dead letters are already on hold.".to_owned());
             }
-            // Its status would select everyone's holds.
-            Self::Run | Self::Abandon
-                if selection.problem.id == ProblemId::HeldUntilDeploy && selection.is_problem() =>
-            {
-                return Err("These are held on purpose. Select a group to change it.".to_owned());
-            }
             Self::Pause if selection.problem.id.is_solved_by_pause() => {
                 let command = selection.problem.command.clone();
                 let is_park = selection.problem.id == ProblemId::REJECTED_PUBLISHES;
@@ -191,7 +185,7 @@ impl ActionKey {
         let ids = join(messages.iter().map(|message| message.row.message_id));
 
         // An id can be in two tables. Without `--table`, the command refuses such an id.
-        let table = common_table(&messages).map(|table| format!(" --table {}", table.name()));
+        let table = common_table(&messages).map(|table| format!(" --table {}", table.queue_name()));
         let table = table.unwrap_or_default();
         Some(KeyCommand::new(verb, command!("{verb} {ids}{table}")))
     }

@@ -127,7 +127,7 @@ impl SelectionFacts {
             selection.items.first().map(|item| &**item),
         ) {
             _ if selection.is_about_invariants() => &[Compensate, Run],
-            (ProblemId::OnHold | ProblemId::HeldUntilDeploy | ProblemId::AutomaticRetries, _)
+            (ProblemId::OnHold | ProblemId::Promoted | ProblemId::AutomaticRetries, _)
             | (_, None) => &[],
             (_, Some(Item::Message(message))) => {
                 let lane = self.lane_led_by(message.row.message_id);

@@ -8,6 +8,7 @@ use crate::base::text::counted;
 use crate::commands::watch::sample::Sample;
 use crate::domain::change::ChangeAction;
 use crate::domain::check::{CheckState, MeasuredValue, MeasurementUnit};
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::operation::OperationState;
 use crate::domain::status_filter::StatusFilter;
 use crate::health::checks::CheckName;
@@ -15,6 +16,7 @@ use crate::health::vitals::ServiceVitals;
 use crate::health::{CheckResult, attention};
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::store::operator::activity::OpenOperation;
+use crate::store::service::dead_letters::totals::StatusCount;
 use crate::store::service::partial_reads::TablePart;
 
 #[derive(Clone, Debug)]
@@ -41,7 +43,7 @@ pub enum ProblemId {
     UnconfirmedRepairs,
     OpenOperations,
     OnHold,
-    HeldUntilDeploy,
+    Promoted,
     AutomaticRetries,
     YourChanges,
 }
@@ -59,7 +61,7 @@ impl ProblemId {
     }
 
     pub fn is_hold(self) -> bool {
-        matches!(self, Self::OnHold | Self::HeldUntilDeploy)
+        matches!(self, Self::OnHold | Self::Promoted)
     }
 }
 
@@ -169,8 +171,7 @@ pub fn list_problems(sample: &Sample) -> Vec<Problem> {
     problems.extend(service_notes(vitals));
     problems.extend(unchecked_invariants(vitals));
     add_operations(&mut problems, sample.operations.as_deref().unwrap_or(&[]));
-    problems.extend(on_hold(vitals));
-    problems.extend(held_until_deploy(vitals));
+    problems.extend(stopped_letters(vitals));
     problems.extend(automatic_retries(vitals));
 
     problems.sort_by_key(|problem| problem.standing);
@@ -222,10 +223,7 @@ fn list_of_check(check: CheckName, vitals: &ServiceVitals) -> Option<ListSource>
         }
         CheckName::BlockedStreams => ListSource::StuckStreams,
         CheckName::CompensationFailed => ListSource::FailedCompensations,
-        CheckName::DeadLetters => {
-            let has_holds = vitals.dead_letters.as_ref()?.held_until_deploy_count() > 0;
-            ListSource::ErrorGroups(StatusFilter::for_decisions(has_holds))
-        }
+        CheckName::DeadLetters => ListSource::ErrorGroups(StatusFilter::NEEDS_DECISION),
         CheckName::Invariants => ListSource::Findings,
         CheckName::LibrarySagas => ListSource::LibrarySagas,
         CheckName::Poison => ListSource::FailingMessages,
@@ -401,46 +399,51 @@ fn unconfirmed_repairs(repairs: Vec<OpenOperation>) -> Option<Problem> {
     })
 }
 
-fn held_until_deploy(vitals: &ServiceVitals) -> Option<Problem> {
-    let (headline, caveat) = attention::describe_holds_until_deploy(vitals)?;
-    let count = vitals.dead_letters.as_ref()?.held_until_deploy_count();
+/// The dead letters on hold, and the promoted ones.
+fn stopped_letters(vitals: &ServiceVitals) -> Vec<Problem> {
+    let Some(totals) = &vitals.dead_letters else {
+        return Vec::new();
+    };
     let is_partial = vitals.partial_tables.contains(&TablePart::DeadLetters);
 
-    Some(Problem {
-        figure: ProblemFigure::count(count, is_partial),
-        explanation: Vec::from_iter(caveat),
-        command: Some(command!("dlq list --status held-until-deploy")),
-        source: ItemSource::List(ListSource::ErrorGroups(StatusFilter::HeldUntilDeploy)),
-        ..Problem::new(
-            ProblemId::HeldUntilDeploy,
-            ProblemStanding::Informational,
-            "Held until deploy",
-            &headline,
-        )
-    })
-}
+    let to_problem = |StatusCount {
+                          status,
+                          count,
+                          oldest,
+                          ..
+                      }| {
+        let (id, title, until_deploy) = match status {
+            DeadLetterStatus::OnHold => (
+                ProblemId::OnHold,
+                "On hold",
+                attention::describe_holds_until_deploy(totals),
+            ),
+            DeadLetterStatus::Promoted => (ProblemId::Promoted, "Promoted", Vec::new()),
+            _ => return None,
+        };
+        let outlook = if until_deploy.is_empty() {
+            "The service won't retry them.".to_owned()
+        } else {
+            until_deploy.join(" ")
+        };
+        let headline = counted(count, "dead letter is ", "dead letters are ") + status.in_prose();
 
-fn on_hold(vitals: &ServiceVitals) -> Option<Problem> {
-    let totals = vitals.dead_letters.as_ref()?;
-    let (count, oldest) = totals.on_hold()?;
-    let is_partial = vitals.partial_tables.contains(&TablePart::DeadLetters);
-    let headline = counted(count, "dead letter is ", "dead letters are ") + totals.describe_hold();
-
-    Some(Problem {
-        figure: ProblemFigure::count(count, is_partial),
-        explanation: vec![format!(
-            "The service won't retry them. The oldest failed {}.",
-            oldest.ago(vitals.now)
-        )],
-        command: Some(command!("dlq list --status on-hold")),
-        source: ItemSource::List(ListSource::ErrorGroups(StatusFilter::OnHold)),
-        ..Problem::new(
-            ProblemId::OnHold,
-            ProblemStanding::Informational,
-            "On hold",
-            &headline,
-        )
-    })
+        Some(Problem {
+            figure: ProblemFigure::count(count, is_partial),
+            explanation: vec![format!(
+                "{outlook} The oldest failed {}.",
+                oldest.ago(vitals.now)
+            )],
+            command: Some(command!("dlq list --status {}", status.name())),
+            source: ItemSource::List(ListSource::ErrorGroups(StatusFilter::Is(status))),
+            ..Problem::new(id, ProblemStanding::Informational, title, &headline)
+        })
+    };
+    totals
+        .by_status()
+        .into_iter()
+        .filter_map(to_problem)
+        .collect()
 }
 
 fn automatic_retries(vitals: &ServiceVitals) -> Option<Problem> {

@@ -214,7 +214,7 @@ async fn fetch_hold_note(
     context: &mut Context<'_>,
     listed: &ListedLetter,
 ) -> Result<Option<String>> {
-    if !listed.letter.state.is_postponed() {
+    if !listed.letter.status.is_postponed() {
         return Ok(None);
     }
 

@@ -14,7 +14,6 @@ use crate::commands::watch::triage::model::item::{
 use crate::commands::{dlq, finding, poison, stream};
 use crate::domain::attempt_limit::PoisonThreshold;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::dead_letter_state::DeadLetterState;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::postponement::ChangeEffect;
 use crate::domain::saga::SagaStatus;
@@ -141,7 +140,7 @@ async fn find_spared(
 async fn automatic_retries(context: &mut Context<'_>) -> Result<ItemList> {
     let mut list = stream_heads(context, StreamKind::Resuming).await?;
 
-    let filter = letter_filter(context, StatusFilter::Undecided);
+    let filter = letter_filter(context, StatusFilter::WILL_BE_RETRIED);
     let letters = match newest_letters(context, filter, MAX_ITEMS).await {
         // The service keeps no dead letters.
         Err(error) if error.status() == ExitStatus::Schema => return Ok(list),
@@ -151,8 +150,7 @@ async fn automatic_retries(context: &mut Context<'_>) -> Result<ItemList> {
     let spared = find_spared(context, ids).await?;
     let retried = to_list(letters, |mut listed| {
         listed.is_spared = spared.contains(&listed.letter.dead_letter_id);
-        matches!(listed.letter.state, DeadLetterState::WillBeRetried(_))
-            .then_some(Item::DeadLetter(listed))
+        Some(Item::DeadLetter(listed))
     });
 
     list.items.extend(retried.items);

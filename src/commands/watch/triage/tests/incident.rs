@@ -18,7 +18,7 @@ use crate::commands::watch::triage::model::problem::{
 };
 use crate::commands::watch::triage::read::ReadResult;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::error_activity::ErrorActivity;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::{ErrorClass, Verdict};
@@ -33,7 +33,7 @@ use crate::output::format::Layout;
 use crate::store::service::dead_letters::groups::SignatureGroup;
 
 const NOW: Instant = Instant::from_unix_micros(1_800_000_000_000_000);
-pub const GROUPS: ListSource = ListSource::ErrorGroups(StatusFilter::NeedsDecision);
+pub const GROUPS: ListSource = ListSource::ErrorGroups(StatusFilter::NEEDS_DECISION);
 
 const JSON_ERROR: &str = "System.Text.Json.JsonException: The JSON value could not be converted to \
     Money.\n   at Shop.MoneyConverter.Read() in /src/MoneyConverter.cs:line 29";
@@ -196,7 +196,7 @@ fn member(number: u128, message_type: &str, error: Option<&str>) -> ListedLetter
         recovered_at: None,
         generation: "1.42.0".to_owned(),
         disposition: Disposition::NONE,
-        state: DeadLetterState::NeedsDecision,
+        status: DeadLetterStatus::NeedsDecision,
         next_recovery: NextRecovery::HeldUntilCampaign,
         is_detached: false,
         replaced_by: None,
@@ -220,7 +220,6 @@ fn group(verdict: Verdict, members: Vec<ListedLetter>) -> Item {
         signature: newest.error_text.as_deref().and_then(signature),
         count,
         needs_decision: count,
-        held_until_deploy: 0,
         streams: count,
         oldest: members[members.len() - 1].letter.dead_lettered_at,
         newest: newest.dead_lettered_at,
@@ -236,7 +235,7 @@ fn group(verdict: Verdict, members: Vec<ListedLetter>) -> Item {
     };
 
     Item::Group(ListedGroup {
-        letters: StatusFilter::NeedsDecision,
+        letters: StatusFilter::NEEDS_DECISION,
         group,
         members,
         activity: ErrorActivity::default(),

@@ -18,7 +18,7 @@ use crate::domain::judgement::ErrorCause;
 use crate::domain::operation::OperationState;
 use crate::domain::work_row::WorkState;
 use crate::output::format::{Cell, Column, Field, Layout, Mark, NestedRows, Tone, short_type};
-use crate::reporting::columns::{ERROR, MESSAGE, dead_letter_state_cell};
+use crate::reporting::columns::{self, ERROR, MESSAGE};
 use crate::store::operator::activity::OpenOperation;
 
 pub fn of_items(
@@ -200,7 +200,7 @@ fn age_cell(item: &Item) -> Cell {
 fn status_cell(item: &Item) -> Cell {
     match item {
         Item::Message(message) => message.status.clone(),
-        Item::DeadLetter(listed) => dead_letter_state_cell(listed.letter.state),
+        Item::DeadLetter(listed) => columns::status_cell(listed.letter.status),
         _ => Cell::None,
     }
 }

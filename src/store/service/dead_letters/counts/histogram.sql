@@ -2,19 +2,17 @@
 -- key slows the grouping down.
 SELECT CASE WHEN NOT $by_error THEN coalesce(g.number::text, g.word) END AS key, CASE
     WHEN $by_error THEN g.word END AS error,
-       g.count, g.needs_decision, g.held_until_deploy, g.oldest, g.newest,
+       g.count, g.needs_decision, g.oldest, g.newest,
        count(*) OVER () AS groups, (sum(g.count) OVER ())::bigint AS total
 FROM (
     SELECT k.number, k.word,
-           count(*) AS count, count(*) FILTER (WHERE k.state = 'needs-decision') AS needs_decision,
-           count(*) FILTER (WHERE k.state = 'held-until-deploy') AS held_until_deploy,
+           count(*) AS count, count(*) FILTER (WHERE k.status = 'needs-decision') AS needs_decision,
            min(k.dead_lettered_at) AS oldest, max(k.dead_lettered_at) AS newest
     FROM (
         SELECT
-            d.dead_lettered_at, state_of(d) AS state,
+            d.dead_lettered_at, status_of(d) AS status,
             CASE $group_by
                 WHEN 'reason' THEN d.failure_reason
-                WHEN 'status' THEN d.recovery_status
                 WHEN 'age' THEN width_bucket(d.dead_lettered_at, $age_bounds::timestamptz[])
             END AS number,
             CASE $group_by
@@ -24,6 +22,7 @@ FROM (
                     ELSE unversioned_type(d.message_type)
                 END
                 WHEN 'versioned-type' THEN sent_type_of(d)
+                WHEN 'status' THEN status_of(d)
                 WHEN 'generation' THEN d.generation
                 WHEN 'stream' THEN sent_stream_of(d)::text
                 WHEN 'error' THEN error_start(d.error_text)

@@ -26,7 +26,6 @@ struct Member {
     at: Instant,
     label_index: usize,
     needs_decision: bool,
-    is_held_until_deploy: bool,
     is_open: bool,
 }
 
@@ -60,7 +59,6 @@ impl GroupMembers {
                 at: letter.dead_lettered_at,
                 label_index,
                 needs_decision: letter.needs_decision,
-                is_held_until_deploy: letter.is_held_until_deploy,
                 is_open: letter.is_open,
             });
     }
@@ -91,7 +89,6 @@ fn sum_up(
         .filter_map(|member| member.stream_id)
         .collect();
     let undecided = members.iter().filter(|member| member.needs_decision);
-    let held = members.iter().filter(|member| member.is_held_until_deploy);
     let label_indexes: BTreeSet<usize> = members.iter().map(|member| member.label_index).collect();
     let distinct = |label: fn(&MemberLabels) -> Option<String>| -> BTreeSet<String> {
         let indexes = label_indexes.iter();
@@ -103,7 +100,6 @@ fn sum_up(
         signature,
         count: members.len() as i64,
         needs_decision: undecided.count() as i64,
-        held_until_deploy: held.count() as i64,
         streams: streams.len() as i64,
         oldest: oldest.at,
         newest: newest.at,

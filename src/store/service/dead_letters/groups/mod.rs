@@ -44,7 +44,6 @@ pub struct SignatureGroup {
     pub count: i64,
     /// How many need a decision: they are undecided, and the service will not recover them.
     pub needs_decision: i64,
-    pub held_until_deploy: i64,
     pub streams: i64,
     pub oldest: Instant,
     pub newest: Instant,
@@ -70,11 +69,6 @@ pub struct SignatureGroup {
 }
 
 impl SignatureGroup {
-    /// The documented count of decisions, which includes the holds until a deploy.
-    pub fn needs_operator(&self) -> i64 {
-        self.needs_decision + self.held_until_deploy
-    }
-
     /// The application's build in which the error first appeared. The default generation names
     /// none, and may be many deploys old.
     pub fn first_application_build(&self) -> Option<&str> {

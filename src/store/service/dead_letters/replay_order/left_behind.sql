@@ -18,7 +18,7 @@ WITH item AS MATERIALIZED (
     EXCEPT
     SELECT i.dead_letter_id, i.stream_id FROM item AS i WHERE i.is_done
 ), message AS (
-    SELECT m.dead_letter_id, m.stream_id, m.is_requeued, state_of(d) AS state, projection_of(d) AS perspective_name,
+    SELECT m.dead_letter_id, m.stream_id, m.is_requeued, status_of(d) AS status, projection_of(d) AS perspective_name,
            letter_emission_columns(d)
     FROM (
         SELECT r.dead_letter_id, r.stream_id, false AS is_requeued FROM remaining AS r
@@ -28,7 +28,7 @@ WITH item AS MATERIALIZED (
     ) AS m
     CROSS JOIN LATERAL dead_letter_by_id(m.dead_letter_id) AS d
 )
-SELECT m.dead_letter_id, m.stream_id, m.state, i.dead_letter_id IS NOT NULL AS was_skipped
+SELECT m.dead_letter_id, m.stream_id, m.status, i.dead_letter_id IS NOT NULL AS was_skipped
 FROM (
     SELECT m.*, min(m.emission_rank) FILTER (WHERE m.is_requeued) OVER lane AS first_requeued,
            bool_and(m.has_known_place OR m.queue = 'wh_perspective_events') OVER lane AS has_known_order

@@ -83,7 +83,7 @@ SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream
        coalesce(d.dead_lettered_at, 'infinity') AS dead_lettered_at,
        coalesce(d.failure_reason, reason_code('unknown')) AS failure_reason,
        coalesce(d.recovery_attempts, 0) AS recovery_attempts,
-       (has_status(d, 'pending') AND has_disposition(d, 'none', 'retry-now')
+       (has_recovery_status(d, 'pending') AND has_disposition(d, 'none', 'retry-now')
         AND coalesce(d.next_recovery_at <= now(), true)) IS TRUE AS is_due
 FROM chosen
 CROSS JOIN LATERAL sent_letter_by_id(chosen.dead_letter_id) AS d

@@ -1,6 +1,6 @@
--- Counts dead letters by their state and by what the reports break it down into. With $by_hour, which doubles the run
+-- Counts dead letters by their status and by what the reports break it down into. With $by_hour, which doubles the run
 -- time, those of the last day are also counted by the hour in which they were dead-lettered.
-SELECT state_of(d) AS state, is_undecided(d) AS is_undecided, could_run_again(d) AS could_run_again,
+SELECT status_of(d) AS status, has_disposition(d, 'hold-indefinitely') AS is_held_indefinitely, could_run_again(d) AS could_run_again,
        d.recovery_status, d.failure_reason, d.source_table, hour.ago AS hours_ago,
        -- As in `DeadLetter::is_released_by_deploy`.
        count(*) FILTER (
@@ -9,7 +9,7 @@ SELECT state_of(d) AS state, is_undecided(d) AS is_undecided, could_run_again(d)
                  AND d.generation <> 'whizbang/event-store-copy'
        ) AS outlasts_deploy,
        count(*) FILTER (WHERE sweep_keeps_held() OR NOT has_retries_left(d)) AS outlasts_upgrade,
-       count(*) FILTER (WHERE CASE WHEN has_status(d, 'pending') THEN has_begun_receptors(d) END) > 0 AS has_begun_receptors,
+       count(*) FILTER (WHERE CASE WHEN has_recovery_status(d, 'pending') THEN has_begun_receptors(d) END) > 0 AS has_begun_receptors,
        count(overdue_since(d)) AS overdue, count(*) FILTER (WHERE is_unexplained_give_up(d)) AS unexplained,
        count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
 FROM dead_letters_part AS d

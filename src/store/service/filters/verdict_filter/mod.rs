@@ -134,7 +134,6 @@ pub(in crate::store) struct DeadLetterFailure {
     #[sqlx(try_from = "LossyText")]
     pub fingerprint: Option<String>,
     pub needs_decision: bool,
-    pub is_held_until_deploy: bool,
     pub is_open: bool,
 }
 

@@ -9,7 +9,7 @@ dead_letter_columns($letter) :=
     $letter.failure_reason, $letter.attempts_when_dlq AS attempts, $letter.error_fingerprint::text, $letter.generation,
     $letter.dead_lettered_at, $letter.dead_lettered_by, $letter.recovery_status, $letter.recovery_attempts,
     $letter.next_recovery_at, $letter.recovered_at, $letter.operator_disposition AS disposition,
-    state_of($letter) AS state, next_recovery_of($letter) AS next_recovery, is_detached($letter) AS is_detached,
+    status_of($letter) AS status, next_recovery_of($letter) AS next_recovery, is_detached($letter) AS is_detached,
     successor_of($letter) AS replaced_by, overdue_since($letter) AS overdue_since;
 
 -- The type that the message was sent with.

@@ -31,21 +31,22 @@ is_in_streams($letter, $streams) :=
     $letter.stream_id = ANY ($streams)
     OR $letter.stream_id IS NULL AND is_received($letter) AND sent_stream_of($letter) = ANY ($streams);
 
--- Whether one of these values of `--status` selects a dead letter. The planner would expect a bare `= ANY` to hold for
--- almost no row, and then sort the whole table instead of walking an index.
-has_named_status($letter, $names) :=
-    'undecided' = ANY ($names) AND is_undecided($letter)
-    OR 'held-by-operator' = ANY ($names) AND next_recovery_of($letter) = 'held'
+-- Whether `--status` selects a dead letter, by one of $statuses or one of the $names of `StatusFilter`. The planner would
+-- expect a bare `= ANY` to hold for almost no row, and then sort the whole table instead of walking an index.
+has_named_status($letter, $statuses, $names) :=
+    $statuses IS NOT NULL AND coalesce(status_of($letter) = ANY ($statuses), false)
     OR 'detached' = ANY ($names) AND could_run_again($letter)
     OR 'sent-damaged' = ANY ($names)
        AND EXISTS (SELECT FROM damaged_deliveries AS sent WHERE sent.dead_letter_id = $letter.dead_letter_id OFFSET 0)
-    OR $names && '{needs-decision,will-be-retried,held-until-deploy,on-hold,promoted,requeued,replaced,given-up}'
-       AND coalesce(state_of($letter) = ANY ($names), false);
+    OR 'unexplained-give-up' = ANY ($names) AND is_unexplained_give_up($letter);
 
--- Whether any value of `--status` selects a dead letter. Either list may be null.
-has_any_status($letter, $numbers, $names) :=
+-- Whether a `RecordedStatus` of a stored request selects it.
+has_recorded_status($letter, $numbers, $names) :=
     $numbers IS NOT NULL AND $letter.recovery_status = ANY ($numbers)
-    OR $names IS NOT NULL AND has_named_status($letter, $names);
+    OR 'held-by-operator' = ANY ($names) AND next_recovery_of($letter) = 'held'
+    OR 'held-indefinitely' = ANY ($names) AND next_recovery_of($letter) = 'held' AND NOT is_replaced($letter)
+    OR 'held-until-deploy' = ANY ($names) AND is_held_until_deploy($letter)
+    OR 'replaced' = ANY ($names) AND is_replaced($letter);
 
 -- Whether a condition holds for each path of `--where`. They come as JSON, and the condition sees one as `wanted`, which has a
 -- path and its alternative values.

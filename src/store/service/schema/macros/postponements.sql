@@ -59,7 +59,7 @@ last_line_of($letter) := split_part($letter.operator_notes COLLATE "default", E'
 -- Whether an operator holds it until the next deploy, and the service hasn't tried it since. The service's own hold differs
 -- only in the notes. Like is_promoted, this has no subquery.
 is_held_until_deploy($letter) :=
-    CASE WHEN has_status($letter, 'held') AND has_disposition($letter, 'none')
+    CASE WHEN has_recovery_status($letter, 'held') AND has_disposition($letter, 'none')
           AND strpos($letter.operator_notes COLLATE "C", ': hold: ') > 0
          THEN standing_hold_note($letter) COLLATE "C"
               >= coalesce(to_char($letter.last_recovery_at AT TIME ZONE 'UTC', note_time_format()), '')
@@ -100,7 +100,7 @@ letter_postponement_of($letter) :=
             -- The service has tried it since, so it is the service that makes it wait.
             WHEN to_char($letter.last_recovery_at AT TIME ZONE 'UTC', note_time_format()) COLLATE "C" > left(note.line, 20)
                 THEN NULL
-            WHEN decision.action = 'retry-by-service' AND has_status($letter, 'pending') AND $letter.next_recovery_at > now()
+            WHEN decision.action = 'retry-by-service' AND has_recovery_status($letter, 'pending') AND $letter.next_recovery_at > now()
                 THEN 'rescheduled'
         END
         OFFSET 0

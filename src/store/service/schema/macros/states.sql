@@ -1,46 +1,45 @@
--- Macros for the state of a dead letter. Filters, counts and screens all take it from here.
+-- Macros for the status of a dead letter. Filters, counts and screens all take it from here.
 
 -- What the service does next (facts §3.1), in the words of `NextRecovery`.
 next_recovery_of($letter) :=
     CASE
         WHEN awaits_service($letter) THEN 'service'
         WHEN is_recovered($letter) THEN 'done'
-        WHEN has_status($letter, 'given-up') THEN 'given-up'
+        WHEN has_recovery_status($letter, 'given-up') THEN 'given-up'
         -- The message will run, whatever the disposition.
         WHEN is_back_in_queue($letter) THEN 'in-queue'
         WHEN has_disposition($letter, 'hold-indefinitely') THEN 'held'
         -- A sweep may release it, but the service's scan still skips it (facts §6.8).
         WHEN has_disposition($letter, 'mark-permanently-failed') THEN 'given-up'
-        WHEN has_status($letter, 'held') AND sweep_keeps_held() THEN 'held-until-campaign'
-        WHEN has_status($letter, 'held') THEN 'held-until-deploy'
-        WHEN has_status($letter, 'recovering') AND $letter.source_table = ANY (source_tables()) THEN 'interrupted'
+        WHEN has_recovery_status($letter, 'held') AND sweep_keeps_held() THEN 'held-until-campaign'
+        WHEN has_recovery_status($letter, 'held') THEN 'held-until-deploy'
+        WHEN has_recovery_status($letter, 'recovering') AND $letter.source_table = ANY (source_tables()) THEN 'interrupted'
         ELSE 'unknown'
     END;
 
--- Who acts next, in the words of `DeadLetterState`. Counts evaluate this for every row, so it doesn't go through the
+-- Who acts next, in the words of `DeadLetterStatus`. Counts evaluate this for every row, so it doesn't go through the
 -- words of next_recovery_of.
-state_of($letter) :=
+status_of($letter) :=
     CASE
         WHEN awaits_service($letter) THEN
             CASE WHEN has_retries_left($letter) THEN 'will-be-retried' ELSE 'needs-decision' END
-        WHEN is_replaced($letter) THEN 'replaced'
-        WHEN is_recovered($letter) OR is_back_in_queue($letter) OR is_detached($letter) THEN 'requeued'
+        WHEN is_recovered($letter) OR is_replaced($letter) OR is_back_in_queue($letter) OR is_detached($letter) THEN 'requeued'
         WHEN is_given_up($letter) THEN 'given-up'
         WHEN has_disposition($letter, 'hold-indefinitely') THEN
             CASE WHEN is_promoted($letter) THEN 'promoted' ELSE 'on-hold' END
-        WHEN is_held_until_deploy($letter) THEN 'held-until-deploy'
+        WHEN is_held_until_deploy($letter) THEN 'on-hold'
         ELSE 'needs-decision'
     END;
 
 -- Whether the service will look at it. A table that we don't know may need a newer service.
 awaits_service($letter) :=
-    has_status($letter, 'pending') AND $letter.recovered_at IS NULL AND NOT has_operator_decision($letter)
+    has_recovery_status($letter, 'pending') AND $letter.recovered_at IS NULL AND NOT has_operator_decision($letter)
     AND $letter.source_table = ANY (source_tables());
 
 -- Since when the service's retry has been due, if that is more than a day, or else null (facts §22.2). A change of ours can
 -- make it due without a new time, so the day counts from that too.
 overdue_since($letter) :=
-    CASE WHEN has_status($letter, 'pending') AND retry_due_at($letter) < now() - interval '1 day' THEN
+    CASE WHEN has_recovery_status($letter, 'pending') AND retry_due_at($letter) < now() - interval '1 day' THEN
         CASE WHEN awaits_service($letter) AND has_retries_left($letter)
               AND (last_change_note_time($letter) COLLATE "C"
                    > to_char((now() - interval '1 day') AT TIME ZONE 'UTC', note_time_format())) IS NOT TRUE
@@ -55,40 +54,38 @@ last_change_note_time($letter) :=
 
 -- Whether it was given up in the last day without a disposition. The service's policy and its HTTP route leave such a row.
 is_unexplained_give_up($letter) :=
-    has_status($letter, 'given-up') AND NOT has_operator_decision($letter) AND $letter.recovered_at IS NULL
+    has_recovery_status($letter, 'given-up') AND NOT has_operator_decision($letter) AND $letter.recovered_at IS NULL
     AND $letter.dead_lettered_at > now() - interval '1 day';
 
--- Four conditions say that something is left to do. They differ in which dead letters they include:
+-- Three conditions say that something is left to do. They differ in which dead letters they include:
 --
 --                       on hold   back in its queue   given up   replaced
---   is_undecided          no             no              no         no
 --   is_open               yes            no              no         yes
 --   is_unsettled          yes            yes             no         yes
 --   stands_for_message    yes            yes             yes        no
-is_undecided($letter) := is_open($letter) AND NOT has_disposition($letter, 'hold-indefinitely');
 is_open($letter) := is_unsettled($letter) AND NOT is_back_in_queue($letter);
 is_unsettled($letter) := NOT is_recovered($letter) AND NOT is_given_up($letter);
 stands_for_message($letter) := $letter.recovered_at IS NULL AND NOT is_replaced($letter);
 
-is_recovered($letter) := $letter.recovered_at IS NOT NULL OR has_status($letter, 'recovered');
+is_recovered($letter) := $letter.recovered_at IS NOT NULL OR has_recovery_status($letter, 'recovered');
 
 -- Whether the service is done with it, so that it may be purged.
-is_finished($letter) := $letter.recovered_at IS NOT NULL OR has_status($letter, 'recovered', 'given-up');
+is_finished($letter) := $letter.recovered_at IS NOT NULL OR has_recovery_status($letter, 'recovered', 'given-up');
 
-is_given_up($letter) := has_status($letter, 'given-up') OR has_disposition($letter, 'mark-permanently-failed');
+is_given_up($letter) := has_recovery_status($letter, 'given-up') OR has_disposition($letter, 'mark-permanently-failed');
 
 -- A newer service keeps a dead letter in the status "recovering" while its message is queued (facts §6.31).
-is_back_in_queue($letter) := recovery_follows_message() AND has_status($letter, 'recovering');
+is_back_in_queue($letter) := recovery_follows_message() AND has_recovery_status($letter, 'recovering');
 
 -- Whether a requeued message and its dead letter still refer to each other.
-is_linked($letter) := has_status($letter, 'recovering') AND $letter.recovered_at IS NULL;
+is_linked($letter) := has_recovery_status($letter, 'recovering') AND $letter.recovered_at IS NULL;
 
 -- Whether the service has begun to recover it at some time.
-was_tried($letter) := $letter.last_recovery_at IS NOT NULL OR has_status($letter, 'recovering');
+was_tried($letter) := $letter.last_recovery_at IS NOT NULL OR has_recovery_status($letter, 'recovering');
 
 -- Whether an older service's scan would fetch it at its time (facts §3.1). A newer one skips those that are queued.
 is_fetchable($letter) :=
-    $letter.recovered_at IS NULL AND has_status($letter, 'pending', 'recovering')
+    $letter.recovered_at IS NULL AND has_recovery_status($letter, 'pending', 'recovering')
         AND NOT has_operator_decision($letter);
 
 has_retries_left($letter) := $letter.recovery_attempts < max_recoveries($letter.failure_reason);
@@ -97,16 +94,16 @@ has_retries_left($letter) := $letter.recovery_attempts < max_recoveries($letter.
 has_operator_decision($letter) := has_disposition($letter, 'hold-indefinitely', 'mark-permanently-failed');
 
 -- Whether it is stored as an operator's hold. Replaced and reserved dead letters are too.
-is_held_indefinitely($letter) := has_status($letter, 'held') AND has_disposition($letter, 'hold-indefinitely');
+is_held_indefinitely($letter) := has_recovery_status($letter, 'held') AND has_disposition($letter, 'hold-indefinitely');
 
 -- Whether a canary campaign could release it.
 is_in_cohort($letter) :=
-    $letter.recovered_at IS NULL AND has_status($letter, 'held') AND NOT has_operator_decision($letter);
+    $letter.recovered_at IS NULL AND has_recovery_status($letter, 'held') AND NOT has_operator_decision($letter);
 
 -- Whether the service's sweep for this generation would make it due (facts §3.1).
 is_sweepable($letter, $generation) :=
-    $letter.recovered_at IS NULL AND NOT has_status($letter, 'given-up')
-    AND NOT (sweep_keeps_held() AND has_status($letter, 'held'))
+    $letter.recovered_at IS NULL AND NOT has_recovery_status($letter, 'given-up')
+    AND NOT (sweep_keeps_held() AND has_recovery_status($letter, 'held'))
     AND NOT has_disposition($letter, 'hold-indefinitely')
     AND $generation <> ALL ($letter.retried_on_generations);
 
@@ -116,24 +113,32 @@ is_sweepable($letter, $generation) :=
 -- stays replaced if it is given up, but is on hold again if an operator has released it and held it since. The plain
 -- search spares most holds the regular expression.
 successor_of($letter) :=
-    CASE WHEN has_status($letter, 'held', 'given-up') AND has_operator_decision($letter)
+    CASE WHEN has_recovery_status($letter, 'held', 'given-up') AND has_operator_decision($letter)
           AND strpos($letter.operator_notes COLLATE "C", 'dead-lettered again as') > 0
          THEN substring(notes_without_remarks($letter)
                         FROM '^.*dead-lettered again as ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})'
                              || '(?!.*\n' || note_start() || 'hold: )')::uuid
     END;
 
-is_replaced($letter) := successor_of($letter) IS NOT NULL;
+-- After an outage, half of all dead letters can be replaced ones, and every list asks this. Most have no note or hold
+-- of ours, and then need no regular expression.
+is_replaced($letter) :=
+    CASE WHEN NOT has_recovery_status($letter, 'held', 'given-up') OR NOT has_operator_decision($letter) THEN false
+         WHEN $letter.operator_notes COLLATE "C" LIKE '%dead-lettered again as ________-____-____-____-____________%'
+          AND strpos($letter.operator_notes COLLATE "C", ': note: ') + strpos($letter.operator_notes COLLATE "C", ': hold: ') = 0
+             THEN true
+         ELSE successor_of($letter) IS NOT NULL
+    END;
 
 -- Whether the service has requeued the message, and its scan has held the dead letter afterwards (facts §16.2).
 is_detached($letter) :=
-    (has_status($letter, 'held') AND has_disposition($letter, 'none', 'retry-now')
+    (has_recovery_status($letter, 'held') AND has_disposition($letter, 'none', 'retry-now')
      AND was_requeued_by_service($letter)) IS TRUE;
 
 -- Whether it is detached, or was until a sweep made it due again.
 could_run_again($letter) :=
     is_detached($letter)
-    OR (recovery_follows_message() AND has_status($letter, 'pending') AND has_disposition($letter, 'none')
+    OR (recovery_follows_message() AND has_recovery_status($letter, 'pending') AND has_disposition($letter, 'none')
         AND was_requeued_by_service($letter)) IS TRUE;
 
 -- The service leaves a note if a requeued message didn't run.

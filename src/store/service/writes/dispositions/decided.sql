@@ -9,8 +9,8 @@
         'recovery_attempts', CASE WHEN recovery_follows_message() AND $disposition = disposition_code('retry-now')
             AND is_received(d) THEN 0 ELSE d.recovery_attempts END,
         'retried_on_generations', CASE
-            WHEN has_status(d, 'held') AND $disposition = disposition_code('none')
-              OR has_status(d, 'pending') AND $disposition = disposition_code('retry-now') AND d.next_recovery_at > now()
+            WHEN has_recovery_status(d, 'held') AND $disposition = disposition_code('none')
+              OR has_recovery_status(d, 'pending') AND $disposition = disposition_code('retry-now') AND d.next_recovery_at > now()
             THEN retried_on_also(d, recent_generations)
             ELSE d.retried_on_generations
         END,

@@ -12,7 +12,7 @@ FROM (
         WHEN recovery_follows_message() AND (
             SELECT count(*) FROM wh_dead_letters AS o
             WHERE o.source_table = d.source_table AND o.source_id = d.source_id AND o.dead_letter_id <> d.dead_letter_id
-              AND has_status(o, 'recovering')
+              AND has_recovery_status(o, 'recovering')
         ) > 0 THEN 'an older dead letter of it is still linked to the message'
     END AS wrong
     FROM promoted AS d

@@ -4,4 +4,4 @@ FROM unnest($dead_letters::uuid[]) AS item (id)
 CROSS JOIN LATERAL (
     SELECT d.dead_letter_id, d.recovery_status FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.id OFFSET 0
 ) AS d
-WHERE $due_now OR NOT has_status(d, 'pending')
+WHERE $due_now OR NOT has_recovery_status(d, 'pending')

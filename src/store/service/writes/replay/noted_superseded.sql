@@ -10,5 +10,5 @@ WITH given AS MATERIALIZED (
     FROM unnest($dead_letters::uuid[], $replayed_instead::uuid[]) AS item (id, replayed)
     JOIN wh_dead_letters AS d ON d.dead_letter_id = item.id
     JOIN whizbang_operator.operations AS o ON o.operation_id = $operation
-    WHERE has_status(d, 'given-up') AND d.recovered_at IS NULL
+    WHERE has_recovery_status(d, 'given-up') AND d.recovered_at IS NULL
 )

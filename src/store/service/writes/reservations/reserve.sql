@@ -8,7 +8,7 @@ FROM (
     SELECT d.*, append_note(d, $actor, $note) AS notes_since
     FROM wh_dead_letters AS d
     WHERE d.dead_letter_id = ANY ($locked_dead_letters)
-      AND d.recovered_at IS NULL AND has_status(d, 'pending', 'held')
+      AND d.recovered_at IS NULL AND has_recovery_status(d, 'pending', 'held')
       AND has_disposition(d, 'none', 'retry-now', 'hold-indefinitely')
       AND NOT is_held_indefinitely(d) AND NOT is_held_until_deploy(d)
 ) AS d

@@ -7,7 +7,7 @@ use crate::base::sentences::capitalize;
 use crate::base::text::counted;
 use crate::commands::watch::triage::model::facts::SelectionBackground;
 use crate::commands::watch::triage::model::item::{Item, ListedGroup, ListedLetter};
-use crate::domain::dead_letter_state::DeadLetterState;
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::recovery_policy::AT_NEXT_SCAN;
 use crate::output::format::{Layout, Text, Tone, short_type};
 use crate::reporting::error_cells::short_headline;
@@ -31,20 +31,22 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
         ..Details::default()
     };
 
-    let state = match listed.letter.state {
-        DeadLetterState::NeedsDecision => "It needs a decision.".to_owned(),
-        DeadLetterState::WillBeRetried(Some(at)) if at > layout.now => {
-            format!("The service will retry it {}.", layout.format_due(at))
-        }
-        DeadLetterState::WillBeRetried(_) => letter
-            .describe_overdue_retry(layout.now)
-            .unwrap_or_else(|| format!("The service will retry it {AT_NEXT_SCAN}.")),
-        DeadLetterState::HeldUntilDeploy => "It is held until the next deploy.".to_owned(),
-        DeadLetterState::OnHold => "It is on hold.".to_owned(),
-        DeadLetterState::Promoted => "It was promoted.".to_owned(),
-        DeadLetterState::Requeued => "It was requeued.".to_owned(),
-        DeadLetterState::Replaced => "A newer dead letter replaced it.".to_owned(),
-        DeadLetterState::GivenUp => "It was given up.".to_owned(),
+    let state = match listed.letter.status {
+        DeadLetterStatus::NeedsDecision => "It needs a decision.".to_owned(),
+        DeadLetterStatus::WillBeRetried => match letter.next_recovery_at {
+            Some(at) if at > layout.now => {
+                format!("The service will retry it {}.", layout.format_due(at))
+            }
+            _ => letter
+                .describe_overdue_retry(layout.now)
+                .unwrap_or_else(|| format!("The service will retry it {AT_NEXT_SCAN}.")),
+        },
+        _ if letter.is_held_until_deploy() => "It is on hold until the next deploy.".to_owned(),
+        _ if letter.replaced_by.is_some() => "A newer dead letter replaced it.".to_owned(),
+        DeadLetterStatus::OnHold => "It is on hold.".to_owned(),
+        DeadLetterStatus::Promoted => "It was promoted.".to_owned(),
+        DeadLetterStatus::Requeued => "It was requeued.".to_owned(),
+        DeadLetterStatus::GivenUp => "It was given up.".to_owned(),
     };
     let status = format!(
         "It failed {}, after {}. {state}",
@@ -55,7 +57,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
     details.field("Note", hold_note(input));
     details.field("Tenant", listed.tenant.as_ref().map(Text::data));
 
-    if !listed.letter.state.is_closed() {
+    if !listed.letter.status.is_closed() {
         details.field("Now", advice::describe_activity(input));
         details.advice = advice::on_errors(input);
     }

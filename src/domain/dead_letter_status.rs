@@ -1,4 +1,4 @@
-//! The states of a dead letter as people see them. Every screen uses these words and counts.
+//! The status of a dead letter. Every table, flag and report uses these names and counts.
 
 use super::dead_letter::{
     DeadLetter, NextRecovery, RECOVERY_IS_BEHIND, is_build, is_default_generation,
@@ -9,24 +9,31 @@ use super::tables::SourceTable;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 
-/// Who acts next on a dead letter. The SQL macro `state_of` decides this.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DeadLetterState {
+/// Who acts next on a dead letter. The SQL macro `status_of` decides this.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    strum::EnumString,
+    strum::IntoStaticStr,
+    strum::VariantArray,
+)]
+#[strum(serialize_all = "kebab-case")]
+pub enum DeadLetterStatus {
     /// Nobody has decided about it, and the service won't retry it.
     NeedsDecision,
-    /// The service retries it at this time, or else at its next scan.
-    WillBeRetried(Option<Instant>),
-    /// An operator has left it to the next version of the service. Report fields and `check`
-    /// count it among those that need a decision.
-    HeldUntilDeploy,
-    /// An operator has put it on hold, which also keeps it out of a replay by filter.
+    WillBeRetried,
+    /// A person has put it on hold, for good or until the next deploy.
     OnHold,
-    /// An operator has moved it out of its queue. The service won't retry it, but a replay by
-    /// filter includes it.
+    /// A person has moved it out of its queue.
     Promoted,
+    /// Its message went back to its queue. If that failed again, a newer dead letter has replaced
+    /// this one.
     Requeued,
-    /// The message was requeued and failed again, so a newer dead letter stands for it.
-    Replaced,
     GivenUp,
 }
 
@@ -34,9 +41,15 @@ impl DeadLetter {
     /// Whether the service will or may requeue the message from this dead letter by itself.
     pub fn may_be_requeued(&self) -> bool {
         match self.next_recovery {
-            NextRecovery::Service(_) => matches!(self.state, DeadLetterState::WillBeRetried(_)),
+            NextRecovery::Service(_) => self.status == DeadLetterStatus::WillBeRetried,
             next => next.may_be_recovered(),
         }
+    }
+
+    /// Whether a person has left it to the next version of the service.
+    pub fn is_held_until_deploy(&self) -> bool {
+        self.status == DeadLetterStatus::OnHold
+            && self.disposition != Disposition::HOLD_INDEFINITELY
     }
 
     /// Whether the next ordinary deploy retries it, if it is held until then.
@@ -56,103 +69,82 @@ impl DeadLetter {
 
     /// When the service is due to retry it by itself, if it will.
     pub fn automatic_retry_at(&self) -> Option<Instant> {
-        match self.state {
-            DeadLetterState::WillBeRetried(Some(Instant::Infinity)) => None,
-            DeadLetterState::WillBeRetried(at) => Some(at.unwrap_or(Instant::NegInfinity)),
-            _ => None,
-        }
+        let at = self.next_recovery_at.unwrap_or(Instant::NegInfinity);
+        (self.status == DeadLetterStatus::WillBeRetried && at != Instant::Infinity).then_some(at)
     }
 
     /// Whether an operator has asked the service to requeue the message, and it has yet to do so.
     pub fn is_handed_over(&self) -> bool {
-        self.disposition == Disposition::RETRY_NOW
-            && matches!(self.state, DeadLetterState::WillBeRetried(_))
+        self.disposition == Disposition::RETRY_NOW && self.status == DeadLetterStatus::WillBeRetried
     }
 }
 
-impl TryFrom<String> for DeadLetterState {
-    type Error = String;
+impl TryFrom<String> for DeadLetterStatus {
+    type Error = strum::ParseError;
 
-    /// Reads the result of `state_of`, which has no time for a retry.
-    fn try_from(name: String) -> Result<Self, String> {
-        Ok(match name.as_str() {
-            "needs-decision" => Self::NeedsDecision,
-            "will-be-retried" => Self::WillBeRetried(None),
-            "held-until-deploy" => Self::HeldUntilDeploy,
-            "on-hold" => Self::OnHold,
-            "promoted" => Self::Promoted,
-            "requeued" => Self::Requeued,
-            "replaced" => Self::Replaced,
-            "given-up" => Self::GivenUp,
-            _ => return Err(format!("{name} is not a state of a dead letter")),
-        })
+    fn try_from(name: String) -> Result<Self, Self::Error> {
+        name.parse()
     }
 }
 
-impl DeadLetterState {
-    /// Sets the time of the retry, if there will be one.
-    #[must_use]
-    pub fn due_at(self, time: Option<Instant>) -> Self {
-        match self {
-            Self::WillBeRetried(_) => Self::WillBeRetried(time),
-            other => other,
-        }
+impl DeadLetterStatus {
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 
-    /// The words for a table. The time of a retry follows them.
-    pub fn label(self) -> &'static str {
+    /// The words for a sentence.
+    pub fn in_prose(self) -> &'static str {
         match self {
             Self::NeedsDecision => "needs a decision",
-            Self::WillBeRetried(_) => "retry",
-            Self::HeldUntilDeploy => "held until deploy",
+            Self::WillBeRetried => "will be retried",
             Self::OnHold => "on hold",
             Self::Promoted => "promoted",
             Self::Requeued => "requeued",
-            Self::Replaced => "replaced",
             Self::GivenUp => "given up",
         }
     }
 
-    /// Whether an operator has decided that the service must not retry it for now.
+    /// Whether it is open, and no person has stopped it.
+    pub fn is_undecided(self) -> bool {
+        matches!(self, Self::NeedsDecision | Self::WillBeRetried)
+    }
+
+    /// Whether a person has decided that the service must not retry it for now.
     pub fn is_postponed(self) -> bool {
-        matches!(self, Self::HeldUntilDeploy | Self::OnHold | Self::Promoted)
+        matches!(self, Self::OnHold | Self::Promoted)
     }
 
     /// Whether nobody has to act on the dead letter any more.
     pub fn is_closed(self) -> bool {
-        matches!(self, Self::Requeued | Self::Replaced | Self::GivenUp)
+        matches!(self, Self::Requeued | Self::GivenUp)
     }
 }
 
-/// The number of dead letters in each state.
+/// The number of dead letters with each status.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DeadLetterTotals {
     pub needs_decision: u64,
     pub will_be_retried: u64,
     /// Those of `will_be_retried` that have been due for more than a day.
     pub overdue: u64,
-    pub held_until_deploy: u64,
     pub on_hold: u64,
     pub promoted: u64,
-    /// Requeued, replaced or given up.
+    /// Requeued or given up.
     pub closed: u64,
 }
 
 impl DeadLetterTotals {
-    pub fn add(&mut self, state: DeadLetterState) {
-        self.add_many(state, 1);
+    pub fn add(&mut self, status: DeadLetterStatus) {
+        self.add_many(status, 1);
     }
 
-    pub fn add_many(&mut self, state: DeadLetterState, count: u64) {
-        *match state {
-            DeadLetterState::NeedsDecision => &mut self.needs_decision,
-            DeadLetterState::WillBeRetried(_) => &mut self.will_be_retried,
-            DeadLetterState::HeldUntilDeploy => &mut self.held_until_deploy,
-            DeadLetterState::OnHold => &mut self.on_hold,
-            DeadLetterState::Promoted => &mut self.promoted,
-            DeadLetterState::Requeued | DeadLetterState::Replaced | DeadLetterState::GivenUp => {
-                &mut self.closed
-            }
+    pub fn add_many(&mut self, status: DeadLetterStatus, count: u64) {
+        *match status {
+            DeadLetterStatus::NeedsDecision => &mut self.needs_decision,
+            DeadLetterStatus::WillBeRetried => &mut self.will_be_retried,
+            DeadLetterStatus::OnHold => &mut self.on_hold,
+            DeadLetterStatus::Promoted => &mut self.promoted,
+            DeadLetterStatus::Requeued | DeadLetterStatus::GivenUp => &mut self.closed,
         } += count;
     }
 
@@ -160,15 +152,13 @@ impl DeadLetterTotals {
         self.needs_decision += other.needs_decision;
         self.will_be_retried += other.will_be_retried;
         self.overdue += other.overdue;
-        self.held_until_deploy += other.held_until_deploy;
         self.on_hold += other.on_hold;
         self.promoted += other.promoted;
         self.closed += other.closed;
     }
 
     pub fn total(self) -> u64 {
-        let postponed = self.held_until_deploy + self.on_hold + self.promoted;
-        self.needs_decision + self.will_be_retried + postponed + self.closed
+        self.needs_decision + self.will_be_retried + self.on_hold + self.promoted + self.closed
     }
 
     /// Gives the total and its parts: `12 dead letters: 10 need a decision, 2 on hold.`
@@ -189,11 +179,6 @@ impl DeadLetterTotals {
         let parts = [
             (self.needs_decision, "needs a decision", "need a decision"),
             (self.will_be_retried, "will be retried", "will be retried"),
-            (
-                self.held_until_deploy,
-                "is held until deploy",
-                "are held until deploy",
-            ),
             (self.on_hold, "is on hold", "are on hold"),
             (self.promoted, "is promoted", "are promoted"),
             (self.closed, "is closed", "are closed"),

@@ -1,8 +1,8 @@
-//! The state of a dead letter, for every combination of the columns that decide it.
+//! The status of a dead letter, for every combination of the columns that decide it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::run;
+use super::{data_rows, run};
 use crate::support::command::Output;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -36,50 +36,45 @@ fn run_line(db: &TestDatabase, line: &str) -> Output {
 }
 
 fn select(db: &TestDatabase, status: &str) -> BTreeSet<String> {
-    let line = format!("dlq list --status {status} --limit {GRID_SIZE} -o ids");
-    let output = run_line(db, &line).expect_status(0);
+    let output = run_line(db, &format!("dlq list --status {status} -o ids")).expect_status(0);
     output.stdout.lines().map(str::to_owned).collect()
 }
 
-/// The ids of the list, by the value of `--status` for the word in their STATUS column.
-fn group_by_status_column(list: &Output) -> BTreeMap<&'static str, BTreeSet<String>> {
-    let words = [
-        ("needs a decision", "needs-decision"),
-        ("retry", "will-be-retried"),
-        ("on hold", "on-hold"),
-        ("requeued", "requeued"),
-        ("replaced", "replaced"),
-        ("given up", "given-up"),
-    ];
-    let ids_with = |word: &str| {
-        let lines = list.stdout.lines().filter(|line| line.contains(word));
-        lines
-            .filter_map(|line| line.split(' ').next())
-            .map(str::to_owned)
-            .collect()
-    };
-
-    words.map(|(word, status)| (status, ids_with(word))).into()
-}
-
 #[suite::test(each_era(B, C, D, S, EPlus))]
-async fn filters_counts_and_metrics_agree_with_the_status_column(db: TestDatabase) {
+async fn filters_counts_and_metrics_agree_with_the_status_field(db: TestDatabase) {
     insert_grid(&db).await;
-    let list = run_line(&db, &format!("dlq list --limit {GRID_SIZE}")).expect_status(0);
-    let shown = group_by_status_column(&list);
-    assert_eq!(shown.values().map(BTreeSet::len).sum::<usize>(), GRID_SIZE);
+    let all = "--status open,closed";
+    let json = run_line(&db, &format!("dlq list {all} --limit {GRID_SIZE} -o json"));
+    let rows = data_rows(&json);
+    assert_eq!(rows.len(), GRID_SIZE);
 
-    for (status, ids) in &shown {
-        let mut expected = ids.clone();
-        // This is also the name of a stored status, which a replaced dead letter can have.
-        if *status == "given-up" {
-            expected.extend(select(&db, "4"));
-        }
-        assert!(!ids.is_empty(), "{status}");
-        assert_eq!(select(&db, status), expected, "{status}");
+    let mut shown: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
+    for row in &rows {
+        let ids = shown.entry(row["status"].as_str().unwrap()).or_default();
+        ids.insert(row["dead_letter_id"].as_str().unwrap().to_owned());
     }
-    let closed = &(&shown["requeued"] | &shown["replaced"]) | &shown["given-up"];
+    assert_eq!(shown.len(), 5, "the grid has no promotions");
+
+    let list = run_line(&db, &format!("dlq list {all} --limit {GRID_SIZE}"));
+    let histogram = data_rows(&run_line(
+        &db,
+        &format!("dlq histogram {all} --by status -o json"),
+    ));
+    let overview = data_rows(&run_line(&db, "overview -o json")).remove(0);
+    for (status, ids) in &shown {
+        assert_eq!(&select(&db, status), ids, "{status}");
+        assert_eq!(list.stdout.matches(status).count(), ids.len(), "{status}");
+
+        let bar = histogram.iter().find(|bar| bar["group"] == *status);
+        assert_eq!(bar.unwrap()["count"], ids.len(), "{status}");
+        let mut totals = overview["dead_letters"].as_array().unwrap().iter();
+        let total = totals.find(|total| total["status"] == *status);
+        assert_eq!(total.unwrap()["count"], ids.len(), "{status}");
+    }
+    let closed = &shown["requeued"] | &shown["given-up"];
     assert_eq!(select(&db, "closed"), closed);
+    let undecided = &shown["needs-decision"] | &shown["will-be-retried"];
+    assert_eq!(select(&db, "undecided"), undecided);
 
     // A whole list adds up its rows, and the others count in the database.
     let count = |status| shown[status].len();
@@ -92,7 +87,7 @@ async fn filters_counts_and_metrics_agree_with_the_status_column(db: TestDatabas
     );
     list.assert_stderr_contains(&totals);
     for line in ["dlq list --limit 1", "dlq histogram"] {
-        run_line(&db, line).assert_stderr_contains(&totals);
+        run_line(&db, &format!("{line} {all}")).assert_stderr_contains(&totals);
     }
     run_line(&db, "report").assert_stdout_contains(&totals);
 
@@ -110,14 +105,15 @@ async fn filters_counts_and_metrics_agree_with_the_status_column(db: TestDatabas
     assert_eq!(open_count, select(&db, "undecided").len());
 
     let stored = ["pending", "recovering", "held", "recovered", "given-up"];
-    for (number, name) in stored.into_iter().enumerate() {
+    for name in stored {
         let count = metric("whizbang_dead_letters{", &format!(r#"status="{name}""#));
-        assert_eq!(count, select(&db, &number.to_string()).len(), "{name}");
+        let listed = rows.iter().filter(|row| row["recovery_status"] == name);
+        assert_eq!(count, listed.count(), "{name}");
     }
 }
 
 #[suite::test(each_era(B, C, D, S, EPlus))]
-async fn the_released_status_values_keep_their_meaning(db: TestDatabase) {
+async fn each_status_follows_from_the_stored_columns(db: TestDatabase) {
     insert_grid(&db).await;
     let follows_message = db.era() >= Era::E;
     let letters = format!(
@@ -137,34 +133,21 @@ async fn the_released_status_values_keep_their_meaning(db: TestDatabase) {
     );
 
     for (status, condition) in [
-        ("pending", "status = 0"),
-        ("recovering", "status = 1"),
-        ("held", "status = 2"),
-        ("recovered", "status = 3"),
-        ("4", "status = 4"),
-        ("9", "status = 9"),
-        ("undecided", "open AND disposition < 2"),
         (
             "needs-decision",
             "open AND disposition < 2 AND NOT retried AND NOT detached",
         ),
         ("will-be-retried", "open AND disposition < 2 AND retried"),
-        ("held-by-operator", "open AND disposition = 2"),
         ("on-hold", "open AND disposition = 2 AND NOT replaced"),
-        ("replaced", "replaced"),
         ("detached", "detached OR swept"),
-        (
-            "requeued",
-            "NOT replaced AND (recovered OR queued OR detached)",
-        ),
+        ("requeued", "replaced OR recovered OR queued OR detached"),
         (
             "closed",
             "NOT open OR disposition = 3 OR replaced OR detached",
         ),
-        // The second part is a correction. The list has always called these "given up".
         (
             "given-up",
-            "status = 4 OR open AND disposition = 3 AND NOT replaced",
+            "NOT replaced AND NOT recovered AND (status = 4 OR open AND disposition = 3)",
         ),
     ] {
         let query = format!("SELECT array_agg(dead_letter_id::text) FROM ({letters}) AS d");
