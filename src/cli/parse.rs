@@ -11,10 +11,10 @@ use crate::domain::conclusion::Conclusion;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::refuse_recorded_statuses;
 use crate::flags::global::GlobalArgs;
+use crate::flags::view_reason::ViewReasonArgs;
 use crate::invocation::{CommandId, Flag, Invocation};
 use crate::reporting::partial_reads;
 use crate::reporting::payload_columns::PayloadColumns;
-use crate::reporting::view_log::ViewReasonArgs;
 use crate::session::context::Context;
 
 /// A command in both of its forms: the arguments that it runs with, and the description that other
@@ -88,11 +88,15 @@ impl ParsedCommand {
             partial_reads::choose_depth(context, is_human_readable)?;
         }
 
-        let view_reason = ViewReasonArgs {
+        context.view_reason = ViewReasonArgs {
             reason: self.invocation.value(Flag::Reason).map(str::to_owned),
             ticket: self.invocation.value(Flag::Ticket).map(str::to_owned),
         };
-        let payload_columns = PayloadColumns::begin(context, &view_reason)?;
+        let mut payload_columns = None;
+        if context.console.layout().asks_for_payloads() {
+            payload_columns = Some(PayloadColumns::new(context)?);
+            context.console.withhold_report();
+        }
         // The command itself reports other errors, after any mistakes in its flags.
         if (self.invocation.is_change() || self.invocation.has(Flag::DryRun))
             && let Err(error) = context.load_session_facts().await

@@ -10,3 +10,4 @@ pub mod reason;
 pub mod recorded;
 pub mod suggested_filter;
 pub mod time;
+pub mod view_reason;

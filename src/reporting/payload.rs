@@ -4,9 +4,9 @@ use clap::Args;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::view_log::ViewReasonArgs;
 use crate::domain::redact::Redactor;
 use crate::error::Result;
+use crate::flags::view_reason::ViewReasonArgs;
 use crate::output::format::Cell;
 use crate::session::context::Context;
 use crate::settings::Settings;

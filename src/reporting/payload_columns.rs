@@ -1,7 +1,8 @@
 //! Fills the columns that `--columns` takes from payloads, such as `payload.OrderNumber`.
 //!
 //! The command runs as usual while the console withholds its report. The payloads are then read for
-//! the rows of that report only, and the view is recorded before anything is printed.
+//! the rows of that report only, and the view is recorded before they are printed. A long list does
+//! that for one part after another.
 
 use std::collections::BTreeMap;
 
@@ -9,13 +10,14 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::payload::load_redactor;
-use super::view_log::{ViewReasonArgs, ViewedMessages};
+use super::view_log::ViewedMessages;
 use crate::base::json_path::parse_path;
 use crate::base::text::counted;
 use crate::domain::redact::{REDACTED, Redactor};
 use crate::error::{Error, Result};
 use crate::flags::reason::ActionReason;
 use crate::output::format::{Cell, Column, PayloadSource, RecordedReport};
+use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::affected::fetch_saved_payloads;
@@ -29,18 +31,18 @@ pub struct PayloadColumns {
     paths: BTreeMap<String, Vec<String>>,
     redactor: Redactor,
     reason: ActionReason,
+    row_count: u64,
+    /// The rows whose payloads are gone or unreadable.
+    missing_count: u64,
+    /// The rows that have a value, for each key of `paths`.
+    filled_counts: BTreeMap<String, u64>,
 }
 
 impl PayloadColumns {
-    /// Makes the console withhold the report, if `--columns` has a path in the payload.
-    pub fn begin(context: &mut Context<'_>, reason: &ViewReasonArgs) -> Result<Option<Self>> {
-        let layout = context.console.layout();
-        if !layout.asks_for_payloads() {
-            return Ok(None);
-        }
-
+    /// Takes the paths from `--columns`.
+    pub fn new(context: &Context<'_>) -> Result<Self> {
         let mut paths = BTreeMap::new();
-        for key in layout.payload_keys() {
+        for key in context.console.layout().payload_keys() {
             let path = parse_path(key).map_err(|_| {
                 Error::usage(format!("'{key}' is not a valid path"))
                     .hint("use a path such as payload.OrderNumber or payload.Lines[0].Product")
@@ -48,20 +50,36 @@ impl PayloadColumns {
             paths.insert(key.to_owned(), path[1..].to_vec());
         }
 
-        let columns = Self {
+        Ok(Self {
+            filled_counts: paths.keys().map(|key| (key.clone(), 0)).collect(),
             paths,
             redactor: load_redactor(&context.settings)?,
-            reason: reason.action_reason(&context.settings)?,
-        };
-        context.console.withhold_report();
-        Ok(Some(columns))
+            reason: context.view_reason.action_reason(&context.settings)?,
+            row_count: 0,
+            missing_count: 0,
+        })
     }
 
-    /// Adds the values to the report, and prints it.
-    pub async fn print(self, context: &mut Context<'_>, mut report: RecordedReport) -> Result<()> {
+    /// Adds the values to a whole report, and prints it.
+    pub async fn print(mut self, context: &mut Context<'_>, report: RecordedReport) -> Result<()> {
+        let page = report.page.clone();
+        self.print_part(context, report).await?;
+
+        self.explain_gaps(context.console);
+        if let Some(page) = page {
+            context.console.offer_next_page(&page);
+        }
+        Ok(())
+    }
+
+    /// Adds the values to the next rows of a report, and prints those.
+    pub async fn print_part(
+        &mut self,
+        context: &mut Context<'_>,
+        mut report: RecordedReport,
+    ) -> Result<()> {
         let columns = &report.outline.columns;
         let mut viewed = ViewedMessages::default();
-        let mut missing_count = 0_u64;
 
         let by_schema = |a: &Vec<Cell>, b: &Vec<Cell>| schema(columns, a) == schema(columns, b);
         for rows in report.rows.chunk_by_mut(by_schema) {
@@ -75,33 +93,28 @@ impl PayloadColumns {
                             viewed.add(&found.service, ids);
                             self.fill(columns, row, payload);
                         }
-                        None => missing_count += 1,
+                        None => self.missing_count += 1,
                     }
                 }
             }
         }
         viewed.record(context, &self.reason).await;
 
-        let mut warnings = self.find_gaps(&report, missing_count);
+        let mut warning = None;
         if context.console.layout().is_human_readable() && !context.console.is_on_terminal() {
-            warnings.extend(warn_about_ids(&report));
+            warning = warn_about_ids(&report);
         }
-        let notes = describe_partial_columns(&report);
-        let page = report.page.clone();
+
+        report.rows_before = self.row_count;
+        self.row_count += report.rows.len() as u64;
         context.console.emit_recorded(report)?;
-        for warning in warnings {
+        if let Some(warning) = warning {
             context.console.warn(&warning);
-        }
-        for note in notes {
-            context.console.note(&note);
-        }
-        if let Some(page) = page {
-            context.console.offer_next_page(&page);
         }
         Ok(())
     }
 
-    fn fill(&self, columns: &[Column], row: &mut [Cell], mut payload: Value) {
+    fn fill(&mut self, columns: &[Column], row: &mut [Cell], mut payload: Value) {
         // Whether a value is sensitive can depend on the keys above and beside it.
         self.redactor.redact(&mut payload);
 
@@ -112,54 +125,35 @@ impl PayloadColumns {
                     Some(Value::String(text)) => Cell::text(text),
                     Some(value) => Cell::Json(value.clone()),
                 };
+                if let Some(count) = self.filled_counts.get_mut(column.key) {
+                    *count += u64::from(!matches!(cell, Cell::None));
+                }
             }
         }
     }
 
     /// Explains the empty cells that could be taken for messages without such a value.
-    fn find_gaps(&self, report: &RecordedReport, missing_count: u64) -> Vec<String> {
-        let mut warnings = Vec::new();
-        if missing_count > 0 {
-            warnings.push(format!(
-                "{} no longer stored, or can't be read",
-                counted(missing_count, "payload is", "payloads are")
-            ));
+    pub fn explain_gaps(&self, console: &mut Console) {
+        if self.missing_count > 0 {
+            let payloads = counted(self.missing_count, "payload is", "payloads are");
+            console.warn(&format!("{payloads} no longer stored, or can't be read"));
         }
 
-        for (index, column) in report.outline.columns.iter().enumerate() {
-            if column.is_from_payload
-                && report.rows.len() as u64 > missing_count
-                && report
-                    .rows
-                    .iter()
-                    .all(|row| matches!(row[index], Cell::None))
-            {
-                warnings.push(format!(
-                    "none of these messages has {}; keys are case-sensitive",
-                    column.key
+        let total = self.row_count;
+        for (key, &filled) in &self.filled_counts {
+            if filled == 0 && total > self.missing_count {
+                console.warn(&format!(
+                    "none of these messages has {key}; keys are case-sensitive"
+                ));
+            } else if filled > 0 && filled < total {
+                // This is only a note, because the field may be optional.
+                console.note(&format!(
+                    "{key} is empty in {} of {total} rows.",
+                    total - filled
                 ));
             }
         }
-        warnings
     }
-}
-
-/// Says how many rows lack each payload field, because message types may name it differently. This
-/// is only a note, since the field may be optional.
-fn describe_partial_columns(report: &RecordedReport) -> Vec<String> {
-    let total = report.rows.len();
-    let mut notes = Vec::new();
-    for (index, column) in report.outline.columns.iter().enumerate() {
-        let rows = report.rows.iter();
-        let count = rows.filter(|row| matches!(row[index], Cell::None)).count();
-        if column.is_from_payload && (1..total).contains(&count) {
-            notes.push(format!(
-                "{} is empty in {count} of {total} rows.",
-                column.key
-            ));
-        }
-    }
-    notes
 }
 
 /// After `grep` has removed a table's header, nothing tells a row's own id from one in its payload.

@@ -14,6 +14,7 @@ use crate::domain::redact::command_line::redact_argv;
 use crate::domain::redact::redact_credentials;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
+use crate::flags::view_reason::ViewReasonArgs;
 use crate::input::audit_text::AuditText;
 use crate::invocation::Invocation;
 use crate::invocation::suggest::{SuggestedCommand, command};
@@ -38,6 +39,8 @@ pub struct Context<'a> {
     pub clock_is_fixed: bool,
     /// The reason that was entered at the prompt, cached so that a command asks only once.
     pub prompted_reason: OnceCell<String>,
+    /// What the command line gives as the reason for showing payload columns.
+    pub view_reason: ViewReasonArgs,
     pub route: ChangeRoute,
     /// What [`load_session_facts`](Self::load_session_facts) has read.
     pub(super) session_facts: Option<SessionFacts>,
@@ -82,6 +85,7 @@ impl Context<'_> {
             argv: self.argv.clone(),
             clock_is_fixed: self.clock_is_fixed,
             prompted_reason: OnceCell::new(),
+            view_reason: ViewReasonArgs::default(),
             route: ChangeRoute::Direct,
             session_facts: None,
         }

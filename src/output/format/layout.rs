@@ -38,12 +38,17 @@ pub enum Format {
 }
 
 impl Format {
-    /// How many rows a list has without `--limit`. Formats that have nothing but rows are complete,
-    /// because their readers couldn't tell that more follow.
+    /// Whether it has nothing but rows, so that its reader couldn't tell that more follow.
+    pub fn is_streamed(self) -> bool {
+        matches!(self, Self::Ndjson | Self::Csv | Self::Ids)
+    }
+
+    /// How many rows a list has without `--limit`.
     pub fn default_limit(self, page_size: u32) -> u32 {
-        match self {
-            Self::Ndjson | Self::Csv | Self::Ids => u32::MAX,
-            Self::Table | Self::Json | Self::Markdown => page_size,
+        if self.is_streamed() {
+            u32::MAX
+        } else {
+            page_size
         }
     }
 }

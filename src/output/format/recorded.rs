@@ -18,6 +18,8 @@ pub struct RecordedReport {
     /// Orders two cursors by the list's sort key.
     pub(super) compare: fn(&PageCursor, &PageCursor) -> Ordering,
     pub page: Option<PageInfo>,
+    /// How many rows earlier parts of a streamed report have printed, with its header.
+    pub rows_before: u64,
     pub summary: Summary,
 }
 
@@ -33,6 +35,7 @@ impl RecordedReport {
             cursors: Vec::new(),
             compare: |_, _| Ordering::Equal,
             page: None,
+            rows_before: 0,
             summary: Summary::new(),
         }
     }
@@ -166,7 +169,7 @@ impl RecordedReport {
     }
 
     pub fn write(self, mut writer: ReportWriter<'_>) -> io::Result<()> {
-        writer.keep_positions(&self);
+        writer.take_over(&self);
         for row in self.rows {
             writer.write_cells(row)?;
         }

@@ -89,8 +89,9 @@ impl<'a> ReportWriter<'a> {
         }
     }
 
-    /// Takes over the sort positions of a recorded report that is written again.
-    pub(super) fn keep_positions(&mut self, report: &RecordedReport) {
+    /// Takes over the positions of a recorded report that is written again.
+    pub(super) fn take_over(&mut self, report: &RecordedReport) {
+        self.row_count = report.rows_before;
         if let Some(recorded) = &mut self.recorded {
             recorded.cursors.clone_from(&report.cursors);
             recorded.compare = report.compare;

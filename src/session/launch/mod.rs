@@ -18,6 +18,7 @@ use crate::domain::redact::command_line::hide_passwords;
 use crate::domain::redact::{Redactor, set_error_rules};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
+use crate::flags::view_reason::ViewReasonArgs;
 use crate::output::format::Redact;
 use crate::output::terminal::Console;
 use crate::session::context::{ChangeRoute, Context};
@@ -100,6 +101,7 @@ impl Launch {
             argv,
             clock_is_fixed: self.clock.is_fixed,
             prompted_reason: OnceCell::new(),
+            view_reason: ViewReasonArgs::default(),
             session_facts: None,
             route: ChangeRoute::Direct,
         };

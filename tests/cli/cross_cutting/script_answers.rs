@@ -177,6 +177,38 @@ async fn csv_ndjson_and_ids_are_complete(db: TestDatabase) {
 }
 
 #[suite::test(any_era)]
+async fn payload_columns_are_printed_in_parts_and_each_view_is_recorded(db: TestDatabase) {
+    const COUNT: usize = 8_100;
+    insert_many(&db, COUNT).await;
+    let url = db.operator_url();
+    let profile = format!("[profile.p]\nurl = '{url}'\nschema = 'orders_svc'\nproduction = true");
+    let list = |flags: &str| {
+        let line =
+            "dlq list --profile p -o csv --columns dead_letter_id,payload.OrderId,payload.Lost";
+        let list = Whizbang::new(&db)
+            .without_env("WHIZBANG_DATABASE_URL")
+            .config(&profile);
+        let list = list.args(line.split(' ').chain(flags.split_whitespace()));
+        list.run().expect_status(0)
+    };
+
+    let whole = list("");
+    let lines = Vec::from_iter(whole.stdout.lines());
+    assert_eq!(lines.len(), 1 + COUNT);
+    assert_eq!(BTreeSet::from_iter(&lines).len(), 1 + COUNT);
+    assert!(lines[1..].iter().all(|line| line.ends_with(",4711,")));
+    assert_eq!(whole.stderr.matches("payload.Lost").count(), 1);
+
+    let views = "SELECT array_agg((selection ->> 'messages')::int ORDER BY started_at)
+                 FROM whizbang_operator.operations WHERE action = 'look'";
+    assert_eq!(db.scalar::<Vec<i32>>(views).await, [8_000, 100]);
+
+    let cut = list("--limit 8050");
+    assert_eq!(Vec::from_iter(cut.stdout.lines()), lines[..1 + 8_050]);
+    cut.assert_stderr_contains("--after");
+}
+
+#[suite::test(any_era)]
 async fn a_slow_reader_holds_no_snapshot_and_misses_no_row_that_stays(db: TestDatabase) {
     insert_many(&db, 20_000).await;
     let dir = tempfile::tempdir().unwrap();

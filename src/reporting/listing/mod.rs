@@ -1,11 +1,14 @@
-//! Prints paged lists, using keyset paging and merging the rows of several services in order.
+//! Prints paged lists.
 //!
 //! No transaction is open while rows are written.
 
-use std::time::{Duration, Instant};
+mod pager;
 
 use clap::Args;
 
+pub use self::pager::{FirstLines, fetch_first, for_each};
+use self::pager::{MAX_CHUNK_SIZE, Pager};
+use super::payload_columns::PayloadColumns;
 use crate::base::cursor::{CursorKey, PageCursor};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
@@ -17,15 +20,6 @@ use crate::output::terminal::output_error;
 use crate::session::context::{Context, add_omissions};
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{DecodedRow, ReadTx, Store, UnreadableRow};
-
-/// The number of rows that the first transaction of a long list fetches.
-const CHUNK_SIZE: u64 = 500;
-/// The number that later ones may grow to, which bounds the memory of any list.
-const MAX_CHUNK_SIZE: u64 = 8_000;
-const CHUNK_GROWTH: u64 = 4;
-/// A chunk that has taken longer doesn't grow, because on a slow link the next one could reach the
-/// default statement timeout.
-const QUICK_CHUNK_TIME: Duration = Duration::from_secs(6);
 
 const DEFAULT_LIMIT: u32 = 50;
 /// The lines of a list's screen that are not rows, including the shell's prompts.
@@ -229,34 +223,29 @@ pub async fn run<L: PagedList>(
     list: &mut L,
     page_args: &PageArgs,
 ) -> Result<ExitStatus> {
-    let mut pager = Pager {
-        after: decode_cursor(list, page_args)?,
-        columns: context.console.layout().select_columns(list.kind())?,
-        service_prefix: context.cursor_prefix(),
-        chunk_size: page_args.limit(context.console.layout()).min(CHUNK_SIZE),
+    let limit = page_args.limit(context.console.layout());
+    let mut pager = Pager::new(context, list, decode_cursor(list, page_args)?, limit)?;
+
+    let layout = context.console.layout();
+    // A fleet merges whole reports.
+    let streams_payloads = layout.asks_for_payloads()
+        && layout.format.is_streamed()
+        && context.fleet_member().is_none();
+    let printed = if streams_payloads {
+        print_with_payloads(context, list, &mut pager, page_args).await?
+    } else if layout.shows_screen() {
+        print_screen(context, list, &mut pager, page_args).await?
+    } else {
+        print_page(context, list, &mut pager, page_args).await?
     };
 
-    // The headline comes first, but is known only after the rows.
-    let shows_screen = context.console.layout().shows_screen();
-    if shows_screen {
-        context.console.withhold_report();
-    }
-    let printed = print_page(context, list, &mut pager, page_args).await;
-    let withheld = shows_screen.then(|| context.console.take_withheld_report());
     let PrintedPage {
         page,
-        headline,
         is_cut_to_fit,
         warnings,
         steps,
-    } = printed?;
-
-    if let Some(report) = withheld.flatten() {
-        if let Some(headline) = headline.filter(|_| page.count > 0) {
-            context.console.introduce_list(&headline);
-        }
-        context.console.emit_recorded(report)?;
-    }
+        ..
+    } = printed;
     for warning in warnings {
         context.console.warn(&warning);
     }
@@ -303,6 +292,7 @@ fn decode_cursor<L: PagedList>(list: &L, page_args: &PageArgs) -> Result<Option<
 }
 
 /// A page that has been printed, with the messages that remain to be printed on standard error.
+#[derive(Default)]
 struct PrintedPage {
     page: PageInfo,
     headline: Option<String>,
@@ -310,6 +300,67 @@ struct PrintedPage {
     is_cut_to_fit: bool,
     warnings: Vec<String>,
     steps: Vec<NextStep>,
+}
+
+/// Prints a page below its headline, which is known only after the rows.
+async fn print_screen<L: PagedList>(
+    context: &mut Context<'_>,
+    list: &mut L,
+    pager: &mut Pager<L::Key>,
+    page_args: &PageArgs,
+) -> Result<PrintedPage> {
+    context.console.withhold_report();
+    let printed = print_page(context, list, pager, page_args).await;
+    let report = context.console.take_withheld_report();
+    let printed = printed?;
+
+    if let Some(report) = report {
+        if let Some(headline) = &printed.headline
+            && printed.page.count > 0
+        {
+            context.console.introduce_list(headline);
+        }
+        context.console.emit_recorded(report)?;
+    }
+    Ok(printed)
+}
+
+/// Prints a page in parts, so that only the values of one part are in memory.
+async fn print_with_payloads<L: PagedList>(
+    context: &mut Context<'_>,
+    list: &mut L,
+    pager: &mut Pager<L::Key>,
+    page_args: &PageArgs,
+) -> Result<PrintedPage> {
+    let mut payloads = PayloadColumns::new(context)?;
+    let limit = page_args.limit(context.console.layout());
+    let mut whole = PrintedPage::default();
+
+    loop {
+        let part_args = PageArgs {
+            limit: Some(MAX_CHUNK_SIZE.min(limit - whole.page.count)),
+            ..page_args.clone()
+        };
+        context.console.withhold_report();
+        let part = print_page(context, list, pager, &part_args).await?;
+        if let Some(report) = context.console.take_withheld_report() {
+            payloads.print_part(context, report).await?;
+        }
+
+        if whole.page.count == 0 {
+            whole.steps = part.steps;
+        }
+        whole.warnings.extend(part.warnings);
+        whole.page.count += part.page.count;
+        whole.page.next = part.page.next;
+        if whole.page.next.is_none() || whole.page.count == limit {
+            break;
+        }
+    }
+
+    whole.page.is_requested = page_args.is_requested();
+    payloads.explain_gaps(context.console);
+    Ok(whole)
 }
 
 async fn print_page<L: PagedList>(
@@ -441,84 +492,6 @@ async fn sum_up<L: PagedList>(
     }
 }
 
-/// Visits every row of a list, without printing any.
-pub async fn for_each<L: PagedList>(
-    context: &mut Context<'_>,
-    list: &mut L,
-    mut visit: impl FnMut(&L::Row),
-) -> Result<()> {
-    let mut pager = Pager {
-        after: None,
-        columns: context.console.layout().select_columns(list.kind())?,
-        service_prefix: String::new(),
-        chunk_size: CHUNK_SIZE,
-    };
-
-    loop {
-        let chunk = pager.fetch(&mut context.store, list).await?;
-        for (_, row) in &chunk.rows {
-            if list.matches_filter(row) {
-                visit(row);
-            }
-        }
-
-        match chunk.rows.last() {
-            Some((service, row)) if !chunk.is_last => {
-                pager.advance(list.key(row), service);
-            }
-            _ => return Ok(()),
-        }
-    }
-}
-
-/// The beginning of a list, as values.
-pub struct FirstLines<T> {
-    pub lines: Vec<T>,
-    /// Whether rows are missing, because they are beyond the limit or can't be read.
-    pub is_incomplete: bool,
-}
-
-/// Fetches the first `limit` lines of a list, with the data that its table for people needs.
-pub async fn fetch_first<L: PagedList>(
-    store: &mut Store,
-    list: &mut L,
-    limit: usize,
-) -> Result<FirstLines<L::Line>> {
-    let mut pager = Pager {
-        after: None,
-        columns: Layout::default().select_columns(list.kind())?,
-        service_prefix: String::new(),
-        chunk_size: limit as u64,
-    };
-    let mut first = FirstLines {
-        lines: Vec::new(),
-        is_incomplete: false,
-    };
-
-    loop {
-        let chunk = pager.fetch(store, list).await?;
-        for (service, row) in chunk.rows {
-            pager.advance(list.key(&row), &service);
-            if !list.matches_filter(&row) {
-                continue;
-            }
-            if first.lines.len() == limit {
-                first.is_incomplete = true;
-                return Ok(first);
-            }
-
-            match list.to_line(row) {
-                DecodedRow::Read(line) => first.lines.push(line),
-                DecodedRow::Unreadable(_) => first.is_incomplete = true,
-            }
-        }
-
-        if chunk.is_last {
-            return Ok(first);
-        }
-    }
-}
-
 /// Builds the cells of a row that could not be read, from its service, its id and `known_cells`.
 pub fn placeholder_cells<R>(
     kind: &ReportKind<R>,
@@ -542,100 +515,4 @@ pub fn placeholder_cells<R>(
     kind.all_columns()
         .map(|field| cell(&field.column))
         .collect()
-}
-
-/// Reads a list in chunks, each in a transaction of its own.
-struct Pager<K> {
-    /// The key of the last row that was read, and the prefixed name of its service.
-    after: Option<(K, String)>,
-    columns: ColumnSelection,
-    /// The prefix for the name of a service in a cursor.
-    service_prefix: String,
-    /// The number of rows to fetch at a time.
-    chunk_size: u64,
-}
-
-struct Chunk<R> {
-    /// Each row with the name of its service.
-    rows: Vec<(String, R)>,
-    is_last: bool,
-}
-
-impl<K: CursorKey> Pager<K> {
-    fn advance(&mut self, key: K, service: &str) -> &(K, String) {
-        self.after
-            .insert((key, format!("{}{service}", self.service_prefix)))
-    }
-
-    fn cursor(&self) -> Option<String> {
-        let (key, cursor_service) = self.after.as_ref()?;
-        Some(PageCursor::encode(key, cursor_service).to_string())
-    }
-
-    /// Fetches the next chunk. Each is larger than the one before, because the server may have to
-    /// scan the whole table for every chunk.
-    async fn fetch<L: PagedList<Key = K>>(
-        &mut self,
-        store: &mut Store,
-        list: &mut L,
-    ) -> Result<Chunk<L::Row>> {
-        let started_at = Instant::now();
-        let rows = self.fetch_rows(store, list).await?;
-        let is_last = rows.len() as u64 <= self.chunk_size;
-
-        if started_at.elapsed() < QUICK_CHUNK_TIME {
-            self.chunk_size = (self.chunk_size * CHUNK_GROWTH).min(MAX_CHUNK_SIZE);
-        }
-        Ok(Chunk { rows, is_last })
-    }
-
-    /// Fetches rows across all services in scope, with one extra row if more follow.
-    async fn fetch_rows<L: PagedList<Key = K>>(
-        &self,
-        store: &mut Store,
-        list: &mut L,
-    ) -> Result<Vec<(String, L::Row)>> {
-        let limit = i64::try_from(self.chunk_size + 1).unwrap_or(i64::MAX);
-
-        if !list.needs_service() {
-            let after = self.after.as_ref().map(|(key, _)| PageStart {
-                key: key.clone(),
-                inclusive: false,
-            });
-            let rows = store
-                .read_without_service(async |tx| {
-                    list.fetch_page(tx, after.as_ref(), limit, &self.columns)
-                        .await
-                })
-                .await?;
-            return Ok(rows.into_iter().map(|row| (String::new(), row)).collect());
-        }
-
-        let pages = store
-            .read_each(async |tx| {
-                let service = list.source_schema(tx.capabilities());
-                let after = self.after.as_ref().map(|(key, cursor_service)| PageStart {
-                    key: key.clone(),
-                    inclusive: format!("{}{service}", self.service_prefix) > *cursor_service,
-                });
-                let rows = list
-                    .fetch_page(tx, after.as_ref(), limit, &self.columns)
-                    .await?;
-                Ok((service, rows))
-            })
-            .await?;
-
-        let mut rows = Vec::new();
-        for (service, page) in pages {
-            rows.extend(page.into_iter().map(|row| (service.clone(), row)));
-        }
-        if store.scope().covers_several() {
-            rows.sort_by_cached_key(|(service, row)| (list.key(row), service.clone()));
-            rows.dedup_by(|(service, row), (previous_service, previous)| {
-                service == previous_service && list.key(row) == list.key(previous)
-            });
-            rows.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
-        }
-        Ok(rows)
-    }
 }
