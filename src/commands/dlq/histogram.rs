@@ -66,7 +66,7 @@ impl DeadLetterGroupBy {
             key: match self {
                 Self::Reason => HistogramKey::Titled("Failure reason"),
                 Self::Type => HistogramKey::MessageType,
-                Self::Status => HistogramKey::Titled("Status"),
+                Self::Status => HistogramKey::Status,
                 Self::Generation => HistogramKey::Titled("Build"),
                 Self::Age => HistogramKey::Titled("Age"),
                 Self::Signature => HistogramKey::Signature,
@@ -160,7 +160,10 @@ impl DlqHistogramArgs {
             histograms,
             &list_command,
         )?;
-        totals::print(context, &filter, known).await?;
+        // By status, the table is those totals.
+        if self.by != DeadLetterGroupBy::Status {
+            totals::print(context, &filter, known).await?;
+        }
         if requested.statuses.is_empty() {
             totals::mention_closed(context, &requested).await?;
         }

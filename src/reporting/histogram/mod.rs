@@ -67,6 +67,8 @@ pub enum HistogramKey {
     MessageType,
     Queue,
     Signature,
+    /// The status of a dead letter.
+    Status,
     /// The stream of a dead letter.
     Stream,
     Tenant,

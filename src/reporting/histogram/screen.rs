@@ -52,7 +52,11 @@ pub(super) fn draw(
     if layout.has_several_services {
         columns.push(Column::titled("Service").with_cell(|bar| bar.service.as_str().into()));
     }
-    columns.extend([subject.key.column(), COUNT, DECISIONS, SHARE]);
+    columns.extend([subject.key.column(), COUNT]);
+    if subject.key != HistogramKey::Status {
+        columns.push(DECISIONS);
+    }
+    columns.push(SHARE);
     columns.push(match subject.key {
         HistogramKey::Signature => EXAMPLE,
         _ => BAR,
@@ -69,6 +73,7 @@ impl HistogramKey {
             Self::MessageType => "message type",
             Self::Queue => "queue",
             Self::Signature => "error",
+            Self::Status => "status",
             Self::Stream => "stream",
             Self::Tenant => "tenant",
         }
@@ -84,6 +89,7 @@ impl HistogramKey {
             Self::Queue => Column::titled("Queue").with_cell(|bar| queue_cell(bar)),
             // `--group` accepts `none`.
             Self::Signature => Column::titled("Group").with_cell(|bar| key_cell(bar, "none")),
+            Self::Status => Column::titled("Status").with_cell(|bar| key_cell(bar, "(none)")),
             Self::Stream => Column::titled("Stream")
                 .short_ids(IdSpace::DeadLetters)
                 .with_cell(|bar| stream_cell(bar)),

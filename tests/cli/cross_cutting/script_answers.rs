@@ -119,6 +119,7 @@ async fn lists_and_gates_mean_the_open_dead_letters(db: TestDatabase) {
     let held = db.insert(letter().on_hold()).await;
     let gate = run(&db, "dlq list --fail-if-found -o ids").expect_status(12);
     assert_eq!(gate.stdout.trim(), held.to_string());
+    screens.add(&run(&db, "dlq histogram --by status"));
 }
 
 #[suite::test(any_era)]
