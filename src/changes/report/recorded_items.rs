@@ -9,8 +9,10 @@ use std::collections::HashMap;
 use uuid::Uuid;
 
 use super::closing::{Subtotals, format_totals};
+use super::groups::{RunResults, close_run};
+use super::items::{item_summary, to_item_rows};
 use super::remarks::RunRemarks;
-use super::{CHANGE, ReportStage, RunResults, close_run, item_summary, to_item_rows};
+use super::{CHANGE, ReportStage};
 use crate::changes::engine::outcome::mark_handed_over_as_pending;
 use crate::changes::engine::waves::WavesResult;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTally};
