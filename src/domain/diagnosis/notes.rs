@@ -136,10 +136,10 @@ fn forecast_dead_lettering(facts: &RowFacts, counts: &LaneCounts, now: Instant) 
     let limit = facts.retry_end.limit;
     let has_been_tried = row.tries() > 0 || row.status.is_failed();
     // Further pauses can keep its attempts from running out.
-    let Some(max) = limit
-        .max()
-        .filter(|_| has_been_tried && !facts.wait.is_paused())
-    else {
+    if !has_been_tried || facts.wait.is_paused() {
+        return Vec::new();
+    }
+    let Some(max) = limit.max() else {
         return Vec::new();
     };
     let Some(time_left) = backoff::time_until_dead_lettered(

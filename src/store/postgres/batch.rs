@@ -72,7 +72,10 @@ impl ReadTx<'_> {
     /// Lets a transaction that locks no rows stay idle while the next statement's many rows are on
     /// their way. The server counts that time from when it has sent the last one.
     pub(in crate::store) fn allow_slow_transfer(&mut self) {
-        let Some(limit) = self.channel.silence_limit().filter(|_| self.is_read_only) else {
+        if !self.is_read_only {
+            return;
+        }
+        let Some(limit) = self.channel.silence_limit() else {
             return;
         };
         let milliseconds = i32::try_from(limit.max(IDLE_TIMEOUT).as_millis()).unwrap_or(i32::MAX);

@@ -78,7 +78,11 @@ impl AttemptLimitArgs {
 
 /// Warns if the next claim dead-letters a row.
 pub fn at_limit_warning(row: &WorkRow, limit: AttemptLimit) -> Option<Warning> {
-    let max_attempts = limit.max().filter(|_| limit.is_reached_by(row))?;
+    if !limit.is_reached_by(row) {
+        return None;
+    }
+
+    let max_attempts = limit.max()?;
     let unit = if row.failures.is_some() {
         "failures"
     } else {

@@ -43,10 +43,10 @@ impl DeadLetterDetails {
     }
 
     fn held_by(&self) -> Option<&str> {
-        let hold = self.incarnation.postponement.as_ref();
-        hold.filter(|_| self.status.is_postponed())?
-            .actor
-            .as_deref()
+        if !self.status.is_postponed() {
+            return None;
+        }
+        self.incarnation.postponement.as_ref()?.actor.as_deref()
     }
 
     /// Describes the campaign for the dead letter's error.

@@ -162,9 +162,10 @@ impl PoisonTotals {
     /// Says why the end of some retries is unknown, if the rows contradict the profile.
     pub fn describe_open_end(&self) -> Option<String> {
         let (RetryEnd { limit, .. }, _) = self.open_end?;
-        limit
-            .describe_open_end()
-            .filter(|_| limit != AttemptLimit::Unlimited)
+        match limit {
+            AttemptLimit::Unlimited => None,
+            _ => limit.describe_open_end(),
+        }
     }
 
     /// Sums up a part of the list. It must not reassure, because the other rows may be worse off.
