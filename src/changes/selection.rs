@@ -6,7 +6,6 @@ use serde_json::{Map, Value, json};
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::{self, SelectedItems, Verb};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::failure_reason::FailureReason;
 use crate::domain::postponement::ChangeEffect;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::stop::{INCLUDES_OTHERS, Releaser};
@@ -302,10 +301,6 @@ impl SelectionArgs<DeadLetterFilterArgs> {
 }
 
 impl SelectionArgs<WorkFilterArgs> {
-    pub fn take_failure_reason(&mut self) -> Option<FailureReason> {
-        self.filter.messages.take_failure_reason()
-    }
-
     /// Runs the verb on those of a circuit breaker's rows that pass the filter.
     pub async fn run_on_breaker_rows<V: Verb>(
         mut self,

@@ -1,7 +1,7 @@
 //! `whizbang promote`: moves work rows to the dead letters, which unblocks their streams without
 //! losing the messages.
 
-use clap::{ArgAction, Args};
+use clap::Args;
 use uuid::Uuid;
 
 use crate::base::text::contains_control;
@@ -17,6 +17,7 @@ use crate::domain::failure_reason::FailureReason;
 use crate::error::{Error, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::filters::WorkFilterArgs;
+use crate::flags::named_value::NamedValueParser;
 use crate::flags::reason::ChangeArgs;
 use crate::input::audit_text::AuditText;
 use crate::invocation::suggest::command;
@@ -26,19 +27,19 @@ use crate::store::ReadTx;
 use crate::store::service::dead_letters::damage;
 
 #[derive(Args, Clone, Debug)]
-// Elsewhere, `--failure-reason` is an older name of the filter `--failed-with`.
-#[command(mut_arg("failure_reasons", |arg| arg
-    .help("Failure reason to record [default: the message's own reason]")
-    .help_heading(None)
-    .hide(false)
-    .action(ArgAction::Set)
-    .value_delimiter(None)
-))]
 #[command(mut_arg("min_attempts", |arg| arg.help(
     "Minimum number of attempts (failures for projections); 0 also selects the messages that \
      haven't been attempted yet"
 )))]
 pub struct PromoteArgs {
+    /// Failure reason to record [default: the message's own reason]
+    #[arg(
+        long,
+        value_name = "REASON",
+        value_parser = NamedValueParser::<FailureReason>::new(FailureReason::names()),
+        hide_possible_values = true
+    )]
+    failure_reason: Option<FailureReason>,
     /// Generation to record [default: that of the newest dead letter, or else the library's
     /// version, or else `unknown`]
     #[arg(long, value_name = "TEXT")]
@@ -70,13 +71,12 @@ pub struct PromoteArgs {
 }
 
 impl PromoteArgs {
-    pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let failure_reason = self.selection.take_failure_reason();
-        let options = self.to_options(failure_reason)?;
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let options = self.to_options()?;
 
         // A preview for people has its own warning.
         let has_preview = !self.change.yes && context.console.layout().shows_screen();
-        if failure_reason.is_some() && self.selection.ids.is_empty() && !has_preview {
+        if self.failure_reason.is_some() && self.selection.ids.is_empty() && !has_preview {
             context.console.warn(
                 "`--failure-reason` overwrites the reason of the selected messages; to select by \
                  reason, use `--failed-with`",
@@ -129,7 +129,7 @@ impl PromoteArgs {
         Ok(conclusion)
     }
 
-    fn to_options(&self, failure_reason: Option<FailureReason>) -> Result<PromoteOptions> {
+    fn to_options(&self) -> Result<PromoteOptions> {
         let generation = self.generation.as_deref().map(str::trim);
         AuditText::Generation.check_length(generation.unwrap_or_default())?;
         if generation.is_some_and(|text| text.is_empty() || contains_control(text)) {
@@ -150,7 +150,7 @@ impl PromoteArgs {
             PromotedFate::Hold
         };
         Ok(PromoteOptions {
-            failure_reason,
+            failure_reason: self.failure_reason,
             generation: generation.map(str::to_owned),
             max_attempts: self.max_attempts,
             fate,

@@ -54,23 +54,9 @@ pub struct UndoArgs {
     #[command(flatten)]
     postponed: PostponedArgs,
     #[command(flatten)]
-    obsolete: ObsoleteUndoArgs,
-    #[command(flatten)]
     bulk: BulkArgs,
     #[command(flatten)]
     change: ChangeArgs,
-}
-
-// Accepted so that old scripts keep working. An undo restores each row as it was, which needs no
-// override.
-#[derive(Args, Clone, Copy, Debug)]
-struct ObsoleteUndoArgs {
-    /// No effect; the attempt count is kept by default
-    #[arg(long, hide = true, conflicts_with = "reset_attempts")]
-    keep_attempts: bool,
-    /// No effect
-    #[arg(long, hide = true)]
-    accept_deletion: bool,
 }
 
 #[derive(Clone, Copy)]

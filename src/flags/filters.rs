@@ -42,19 +42,6 @@ pub struct MessageFilterArgs {
         hide_possible_values = true
     )]
     failed_with: Vec<FailureReason>,
-
-    // This is not an alias, because `promote` gives it another meaning, and a runner accepts a
-    // request only in the spelling that it parses to.
-    /// Like --failed-with
-    #[arg(
-        long = "failure-reason",
-        hide = true,
-        value_name = "REASON",
-        value_delimiter = ',',
-        value_parser = NamedValueParser::<FailureReason>::new(FailureReason::names()),
-        hide_possible_values = true
-    )]
-    failure_reasons: Vec<FailureReason>,
     /// Message type or projection name, in full or just the last part (`OrderPlaced`); supports *
     /// and ? wildcards
     #[arg(long = "type", value_name = "GLOB")]
@@ -145,22 +132,9 @@ fn add_value<T: Into<Value>>(conditions: &mut Conditions, flag: &str, value: Opt
 }
 
 impl MessageFilterArgs {
-    fn selected_reasons(&self) -> Vec<FailureReason> {
-        [&self.failed_with[..], &self.failure_reasons].concat()
-    }
-
-    /// Removes `--failure-reason` from the filter, for a command in which it isn't one.
-    pub fn take_failure_reason(&mut self) -> Option<FailureReason> {
-        self.failure_reasons.drain(..).next()
-    }
-
     fn conditions_by_flag(&self) -> Conditions {
         let mut conditions = Conditions::new();
-        add_values(
-            &mut conditions,
-            RECORDED_REASON_FLAG,
-            &self.selected_reasons(),
-        );
+        add_values(&mut conditions, RECORDED_REASON_FLAG, &self.failed_with);
         add_values(&mut conditions, "type", &self.message_types);
         add_values(&mut conditions, "destination", &self.destinations);
         add_values(&mut conditions, "perspective", &self.perspectives);
@@ -309,7 +283,6 @@ impl MessageFilterArgs {
             )));
         }
 
-        let failure_reasons = self.selected_reasons();
         let whole_keys = self.signatures.into_iter().map(GroupSelector::Whole);
         let classes = ClassFilter::from(self.classes);
         let exclusions = (self.except_types.into_iter().map(Exclusion::Type))
@@ -317,7 +290,7 @@ impl MessageFilterArgs {
             .chain(self.except_tenants.into_iter().map(Exclusion::Tenant));
 
         Ok(MessageFilter {
-            failure_reasons,
+            failure_reasons: self.failed_with,
             message_types: self
                 .message_types
                 .iter()

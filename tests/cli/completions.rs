@@ -80,7 +80,7 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
         "{id} {description}"
     );
 
-    let output = complete_with_long_timeout(&db, "whizbang dlq list --failure-reason ");
+    let output = complete_with_long_timeout(&db, "whizbang dlq list --failed-with ");
     let reasons = parse_candidates(&output);
     assert_eq!(reasons[0].0, "serialization-error");
     screens.add_part(&output, "first description", &reasons[0].1);

@@ -16,15 +16,15 @@ const HOLD: &str = r#"
 reason = "quiet hours"
 [[step]]
 name = "count"
-run = ["dlq", "list", "--failure-reason", "throttled", "--fail-if-empty"]
+run = ["dlq", "list", "--failed-with", "throttled", "--fail-if-empty"]
 allow = 4
 [[step]]
 name = "hold"
-run = ["dlq", "hold", "--failure-reason", "throttled"]
+run = ["dlq", "hold", "--failed-with", "throttled"]
 when = { step = "count", exit = 0, rows = ">0" }
 [[step]]
 name = "nothing"
-run = ["dlq", "give-up", "--failure-reason", "validation-error"]
+run = ["dlq", "give-up", "--failed-with", "validation-error"]
 when = [{ step = "hold", summary = { matched = ">100" } }]
 [[step]]
 name = "look"
@@ -216,7 +216,7 @@ async fn a_dry_run_runs_every_step_and_changes_nothing(db: TestDatabase) {
     let after = r#"
 [[step]]
 name = "after"
-run = ["dlq", "give-up", "--failure-reason", "throttled"]
+run = ["dlq", "give-up", "--failed-with", "throttled"]
 when = { step = "hold", exit = 3, rows = ">9", summary = { matched = 3, done = ">0" } }
 [[step]]
 name = "never"

@@ -6,9 +6,10 @@ use clap::Command;
 use crate::invocation::suggest::command;
 
 /// Flags that people try, each with those of ours that it may mean.
-const FLAGS: [(&str, &[&str]); 5] = [
+const FLAGS: [(&str, &[&str]); 6] = [
     ("-n", &["dry-run", "limit"]),
     ("--all", &["limit"]),
+    ("--failure-reason", &["failed-with"]),
     ("--fields", &["columns"]),
     ("--until", &["older-than"]),
     ("--before", &["older-than", "until"]),

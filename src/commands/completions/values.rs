@@ -63,7 +63,7 @@ impl ValueKind {
             (_, Some("profile")) => Self::Profiles,
             (_, Some("fleet")) => Self::Fleets,
             (_, Some("schema")) => Self::Services,
-            (_, Some("failure-reason")) => Self::Reasons,
+            (_, Some("failed-with" | "failure-reason")) => Self::Reasons,
             (_, Some("invariant")) | ("invariant check", None) => Self::Invariants,
             (_, Some("saga")) => Self::Sagas,
             (_, Some("stream")) => Self::Streams,

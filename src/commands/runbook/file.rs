@@ -476,7 +476,7 @@ mod tests {
         let text = step("")
             + "[[step]]\n\
                name = \"b\"\n\
-               run = [\"dlq\", \"list\", \"--failure-reason\", \"throttled\"]\n\
+               run = [\"dlq\", \"list\", \"--failed-with\", \"throttled\"]\n\
                allow = 4\n\
                timeout = \"2m\"\n\
                when = { step = \"a\", exit = [0, 3], rows = \">0\", summary = { done = 2 } }\n";

@@ -51,15 +51,7 @@ async fn an_empty_error_text_is_refused_beside_another_filter(db: TestDatabase) 
 
     for command in [&["replay"][..], &["dlq", "give-up"], &["park"]] {
         for flag in ["--error-contains", "--error-matches"] {
-            let filter = [
-                "--failure-reason",
-                "5",
-                flag,
-                "",
-                "--reason",
-                "cron",
-                "--yes",
-            ];
+            let filter = ["--failed-with", "5", flag, "", "--reason", "cron", "--yes"];
 
             Whizbang::new(&db)
                 .args(command)

@@ -168,7 +168,7 @@ async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
 
     for filter in [
         ["--table", "outbox"],
-        ["--failure-reason", "throttled"],
+        ["--failed-with", "throttled"],
         ["--type", "Shop.Bill*"],
         ["--status", "will-be-retried"],
         ["--error-contains", "timed out"],

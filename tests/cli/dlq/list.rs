@@ -96,9 +96,9 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
     for filter in [
         &["--table", "outbox"][..],
         &["--table", "wh_outbox", "--table", "broker"],
-        &["--failure-reason", "throttled"],
-        &["--failure-reason", "8"],
-        &["--failure-reason", "throttled,validation-error"],
+        &["--failed-with", "throttled"],
+        &["--failed-with", "8"],
+        &["--failed-with", "throttled,validation-error"],
         &["--type", "Shop.Billing.*"],
         &["--type", "InvoiceDue"],
         &["--stream", &stream],
@@ -125,7 +125,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
         &["--newer-than", "1h"][..],
         &["--since", "1h"],
         &["--table", "inbox"],
-        &["--failure-reason", "max-attempts-exceeded"],
+        &["--failed-with", "max-attempts-exceeded"],
         &["--generation", GENERATION],
         &["--where", "payload.OrderId=4711"],
     ] {

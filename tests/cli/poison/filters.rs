@@ -104,8 +104,8 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
     let stream = stream.to_string();
 
     for filter in [
-        ["--failure-reason", "throttled"],
-        ["--failure-reason", "8"],
+        ["--failed-with", "throttled"],
+        ["--failed-with", "8"],
         ["--type", "Shop.Billing.*"],
         ["--destination", "billing-*"],
         ["--stream", &stream],
@@ -134,7 +134,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
         4
     );
     assert_eq!(
-        poison(&db, &["list", "--failure-reason", "bad-luck"]).status,
+        poison(&db, &["list", "--failed-with", "bad-luck"]).status,
         2
     );
 }

@@ -51,12 +51,7 @@ async fn assert_undo_restores_despite(
         .as_str()
         .unwrap()
         .to_owned();
-    let flags = [
-        "--keep-attempts",
-        "--accept-deletion",
-        "--break-at-most-once",
-    ];
-    let again = undo(db, &operation, &flags).expect_status(6);
+    let again = undo(db, &operation, &["--break-at-most-once"]).expect_status(6);
     assert_eq!(skip_reason(&again).0, "already-undone", "{args:?}");
     assert_eq!(db.checksum_wh_tables().await, before, "{args:?}");
 

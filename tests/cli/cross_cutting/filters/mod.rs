@@ -419,9 +419,8 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
     assert_eq!(all.len(), 18);
 
     let signature = all[0]["signature"].as_str().unwrap();
-    let filters: [(&[&str], usize); 15] = [
+    let filters: [(&[&str], usize); 14] = [
         (&["--table", "outbox", "--table", "inbox"], 12),
-        (&["--failure-reason", "1"], 9),
         (&["--failed-with", "1"], 9),
         (&["--type", "*OrderPlaced*"], 12),
         (&["--destination", "orders"], 6),

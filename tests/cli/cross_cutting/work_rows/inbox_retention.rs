@@ -72,11 +72,7 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
                     .as_str()
                     .unwrap()
                     .to_owned();
-                run_change(
-                    &db,
-                    0,
-                    &["operation", "undo", &operation, "--accept-deletion"],
-                );
+                run_change(&db, 0, &["operation", "undo", &operation]);
                 assert_eq!(
                     db.scalar::<serde_json::Value>(&row_sql).await,
                     before,
