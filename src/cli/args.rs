@@ -84,8 +84,7 @@ pub enum TopLevelCommand {
     /// Retry messages now or at a given time
     Retry(commands::retry::RetryArgs),
     /// Release leases held by dead instances
-    #[command(name = "release-lease", visible_alias = "release")]
-    Release(commands::release_lease::ReleaseLeaseArgs),
+    ReleaseLease(commands::release_lease::ReleaseLeaseArgs),
     /// Requeue dead letters so that they run again
     ///
     /// A replayed message keeps its id, so a receiver that has already seen it drops it as a
@@ -184,7 +183,7 @@ impl TopLevelCommand {
             Self::Park(command) => command.run(context).await,
             Self::Unpark(command) => command.run(context).await,
             Self::Retry(command) => command.run(context).await,
-            Self::Release(command) => command.run(context).await,
+            Self::ReleaseLease(command) => command.run(context).await,
             Self::Replay(command) => command.run(context).await,
             Self::Undo(command) => command.run(context).await,
             Self::Runbook(command) => command.run(context, Cli::command()).await,

@@ -153,9 +153,7 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
                 .with_wide_screen()
                 .with_partial_reads(),
             changes(CommandId::StreamPark).requestable(),
-            changes(CommandId::StreamQuarantine).requestable(),
             changes(CommandId::StreamUnpark).requestable(),
-            changes(CommandId::StreamRelease).requestable(),
             changes(CommandId::StreamSetAside).requestable(),
             changes(CommandId::StreamErase).requestable(),
             reads(CommandId::MessageShow).with_ids(OPERATIONS_AND_MESSAGES),
@@ -245,7 +243,6 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
             changes(CommandId::Promote).requestable(),
             changes(CommandId::DeadLetter).requestable(),
             changes(CommandId::ReleaseLease).requestable(),
-            changes(CommandId::Release).requestable(),
             changes(CommandId::Undo).with_ids(OPERATIONS).requestable(),
         ],
     ),

@@ -17,12 +17,8 @@ pub enum CommandId {
     StreamShow,
     #[strum(serialize = "stream park")]
     StreamPark,
-    #[strum(serialize = "stream quarantine")]
-    StreamQuarantine,
     #[strum(serialize = "stream unpark")]
     StreamUnpark,
-    #[strum(serialize = "stream release")]
-    StreamRelease,
     #[strum(serialize = "stream set-aside")]
     StreamSetAside,
     #[strum(serialize = "stream erase")]
@@ -93,8 +89,6 @@ pub enum CommandId {
     DeadLetter,
     #[strum(serialize = "release-lease")]
     ReleaseLease,
-    #[strum(serialize = "release")]
-    Release,
     #[strum(serialize = "undo")]
     Undo,
     #[strum(serialize = "saga list")]

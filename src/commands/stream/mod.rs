@@ -26,10 +26,8 @@ pub enum StreamCommand {
     /// List a stream's messages and dead letters in order
     Show(show::StreamShowArgs),
     /// Park all waiting messages in a stream
-    #[command(visible_alias = "quarantine")]
     Park(park::StreamParkArgs),
     /// Unpark the messages that `stream park` parked
-    #[command(visible_alias = "release")]
     Unpark(unpark::StreamUnparkArgs),
     /// Set blocked messages aside, so that they don't stop other streams
     SetAside(set_aside::StreamSetAsideArgs),

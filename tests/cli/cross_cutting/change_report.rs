@@ -198,7 +198,7 @@ async fn nothing_to_do_reports_an_empty_change(db: TestDatabase) {
         &["park", "-"],
         &["unpark", "-"],
         &["retry", "-"],
-        &["release", "-"],
+        &["release-lease", "-"],
         &["replay", "-"],
         &["dlq", "hold", "-"],
         &["dlq", "unhold", "-"],

@@ -139,7 +139,7 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     let work_row_verbs: [&[&str]; 4] = [
         &["park"],
         &["retry"],
-        &["release"],
+        &["release-lease"],
         &["promote", "--generation", "g"],
     ];
 

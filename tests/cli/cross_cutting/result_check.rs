@@ -83,7 +83,8 @@ async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {
             .insert(table.row().stream(Uuid::now_v7()).leased_by(gone, "1h"))
             .await
             .to_string();
-        let operation = assert_rolls_back_then_succeeds(&db, updated, &["release", &leased]).await;
+        let operation =
+            assert_rolls_back_then_succeeds(&db, updated, &["release-lease", &leased]).await;
         assert_rolls_back_then_succeeds(&db, updated, &["operation", "undo", &operation]).await;
 
         let stream = Uuid::now_v7();

@@ -198,7 +198,7 @@ async fn a_reader_can_change_nothing(db: TestDatabase) {
         &["park", &row],
         &["unpark", &row],
         &["retry", &row],
-        &["release", &row],
+        &["release-lease", &row],
         &["promote", &row, "--generation", "v1"],
         &["replay", &letter, "--allow-out-of-order"],
         &["dlq", "hold", &letter],
@@ -299,7 +299,7 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
         let id = db.insert(row).await.to_string();
 
         let mut verbs: &[&[&str]] = &[
-            &["release"],
+            &["release-lease"],
             &["park", "--accept-deletion"],
             &["unpark"],
             &["park", "--until", "+1h"],

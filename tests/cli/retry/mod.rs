@@ -157,7 +157,7 @@ async fn retry_gives_an_inbox_row_its_missing_state_row(db: TestDatabase) {
     for args in [
         &["park", "--accept-deletion"][..],
         &["unpark"],
-        &["release"],
+        &["release-lease"],
     ] {
         let output = run_change(&db, 6, &[args, &[&text(id)]].concat());
         assert!(

@@ -37,7 +37,7 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
     for (table, id) in WorkTable::ALL.into_iter().zip(ids) {
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new(), "{table:?}");
 
-        let output = run_change(&db, 0, &["release", &text(id)]);
+        let output = run_change(&db, 0, &["release-lease", &text(id)]);
         let message = first_item(&output)["message"].as_str().unwrap().to_owned();
         assert!(message.contains(&text(gone)), "{message}");
         screens.add_field(&output, "/data/0/message");
@@ -65,7 +65,7 @@ async fn release_refuses_a_live_lease_and_a_row_without_one(db: TestDatabase) {
         let output = run_change(
             &db,
             3,
-            &["release", &text(held), &text(expired), &text(free)],
+            &["release-lease", &text(held), &text(expired), &text(free)],
         );
 
         assert_eq!(

@@ -70,7 +70,7 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
         &["unpark", "--keep-attempts", "--include-postponed"],
         &["retry", "--keep-attempts"],
         &["retry", "--at", "+3h", "--reset-attempts"],
-        &["release"],
+        &["release-lease"],
     ];
 
     for table in WorkTable::ALL {
@@ -78,7 +78,7 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
         for step in steps {
             let id = match step[0] {
                 "unpark" => db.insert(row().parked()).await,
-                "release" => db.insert(row().leased_by(gone, "-5m")).await,
+                "release-lease" => db.insert(row().leased_by(gone, "-5m")).await,
                 _ => {
                     db.insert(row().scheduled_in("4m").leased_by(gone, "-5m"))
                         .await
@@ -522,8 +522,8 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
             vec!["unpark", &row, "--actor", "ada"],
         ),
         (
-            vec!["stream", "quarantine", &stream, "--actor", "ada"],
-            vec!["stream", "release", &stream, "--actor", "ada"],
+            vec!["stream", "park", &stream, "--actor", "ada"],
+            vec!["stream", "unpark", &stream, "--actor", "ada"],
         ),
         (
             vec!["dlq", "hold", &letter],

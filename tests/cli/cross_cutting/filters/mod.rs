@@ -367,7 +367,7 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
     for verb in [
         &["park", "--accept-deletion"][..],
         &["unpark"],
-        &["release"],
+        &["release-lease"],
         &["promote", "--generation", "g"],
     ] {
         for selection in [&["--type", "Lost.*"][..], &[&ids[0], &ids[1]]] {

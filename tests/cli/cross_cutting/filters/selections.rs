@@ -118,7 +118,7 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
     );
 
     // No row is leased, so there is nothing to release.
-    let released = change_command(&db, &["release", "--all", "--yes"])
+    let released = change_command(&db, &["release-lease", "--all", "--yes"])
         .run()
         .expect_status(0);
     assert_eq!(matched_count(&released), 0);

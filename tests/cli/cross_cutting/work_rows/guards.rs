@@ -18,7 +18,7 @@ const VERBS: [&[&str]; 5] = [
     &["park", "--accept-deletion"],
     &["unpark", "--reset-attempts", "--include-postponed"],
     &["retry", "--reset-attempts"],
-    &["release"],
+    &["release-lease"],
 ];
 
 fn command_line<'a>(verb: &[&'a str], id: &'a str, flags: &[&'a str]) -> Vec<&'a str> {
@@ -107,7 +107,7 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
     let verbs: [&[&str]; 4] = [
         &["unpark", "--reset-attempts", "--include-postponed"],
         &["retry", "--reset-attempts", "--include-postponed"],
-        &["release"],
+        &["release-lease"],
         &[
             "promote",
             "--generation",
@@ -272,7 +272,7 @@ async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
         ("park", "whizbang dlq hold"),
         ("unpark", "whizbang dlq unhold"),
         ("retry", "whizbang dlq show"),
-        ("release", "whizbang dlq show"),
+        ("release-lease", "whizbang dlq show"),
     ] {
         for id in [letter, message] {
             let output = run_change(&db, 6, &[verb, &text(id)]);
@@ -460,7 +460,7 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
         // The stated reason is true: the row is not claimed, due or not.
         assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 
-        for verb in [&["release"][..], &["promote", "--generation", "g"]] {
+        for verb in [&["release-lease"][..], &["promote", "--generation", "g"]] {
             let output = run_change(&db, 0, &command_line(verb, &waits, &[]));
             screens.add_field(&output, "/data/0/warnings");
         }

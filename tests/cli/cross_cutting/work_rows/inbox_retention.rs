@@ -21,7 +21,7 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
         &["unpark", "--include-postponed"],
         &["retry"],
         &["retry", "--at", "+6h"],
-        &["release"],
+        &["release-lease"],
     ];
 
     for verb in steps {
@@ -32,7 +32,7 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
                 let row = Row::inbox().at(age).message_type(&kind);
                 let row = match verb[0] {
                     "unpark" => row.parked(),
-                    "release" => row.leased_by(gone, "1h"),
+                    "release-lease" => row.leased_by(gone, "1h"),
                     _ => row.scheduled_in("5m"),
                 };
                 let id = db.insert(row).await;
@@ -103,7 +103,7 @@ async fn no_verb_silently_lets_a_row_wait_past_its_deletion(db: TestDatabase) {
         .await;
     let steps: [(&[&str], Uuid, &str); 3] = [
         (&["unpark"], parked, "Kept.Parked"),
-        (&["release"], leased, "Kept.Leased"),
+        (&["release-lease"], leased, "Kept.Leased"),
         (&["retry", "--at", "+8d"], retried, "Kept.Retried"),
     ];
 

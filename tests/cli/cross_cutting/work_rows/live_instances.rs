@@ -11,7 +11,7 @@ use crate::support::operator::only_grants;
 use crate::support::row::{Row, time};
 
 const VERBS: [&[&str]; 4] = [
-    &["release"],
+    &["release-lease"],
     &["promote", "--generation", "g"],
     &["park", "--accept-deletion"],
     &["retry"],
@@ -57,7 +57,7 @@ async fn a_row_of_an_instance_that_the_service_calls_alive_is_left_alone(db: Tes
         assert_eq!(overview["data"][0]["instances_live"], 1);
 
         define_liveness_function(&db, "false").await;
-        run_change(&db, 0, &["release", &held]);
+        run_change(&db, 0, &["release-lease", &held]);
     }
 }
 
@@ -79,7 +79,7 @@ async fn without_the_function_the_window_of_the_instance_counts(db: TestDatabase
         .await;
 
     assert_refused_as_leased(&db, &text(kept));
-    run_change(&db, 0, &["release", &text(abandoned)]);
+    run_change(&db, 0, &["release-lease", &text(abandoned)]);
 }
 
 #[suite::test(each_era)]
@@ -91,7 +91,7 @@ async fn liveness_is_not_guessed_if_the_function_fails(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     for args in [
         &["overview"][..],
-        &["release", &held, "--reason", "r", "--yes"],
+        &["release-lease", &held, "--reason", "r", "--yes"],
     ] {
         let output = Whizbang::new(&db).args(args).run().expect_status(1);
         let printed = [output.stdout, output.stderr].concat();

@@ -107,9 +107,9 @@ async fn a_row_that_is_refused_still_keeps_the_others_waiting(db: TestDatabase) 
 async fn rows_that_are_let_go_together_do_not_block_each_other(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
-        for verb in ["unpark", "retry", "release"] {
+        for verb in ["unpark", "retry", "release-lease"] {
             let head = || match verb {
-                "release" => table.row().leased_by(gone, "5m"),
+                "release-lease" => table.row().leased_by(gone, "5m"),
                 _ => table.row(),
             };
             let row = if table == WorkTable::Outbox {
@@ -118,7 +118,7 @@ async fn rows_that_are_let_go_together_do_not_block_each_other(db: TestDatabase)
                 Row::perspective_event
             };
             let ids = insert_stream(&db, head, row).await;
-            if verb != "release" {
+            if verb != "release-lease" {
                 run_change(&db, 0, &["park", &ids[0], &ids[1], "--accept-deletion"]);
             }
 

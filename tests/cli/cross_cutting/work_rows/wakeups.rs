@@ -79,7 +79,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let verbs: [&[&str]; 4] = [
         &["retry", "--include-postponed"],
         &["unpark", "--include-postponed"],
-        &["release"],
+        &["release-lease"],
         &["promote", "--generation", "g", "--include-postponed"],
     ];
 
@@ -93,7 +93,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
             let stream = Uuid::now_v7();
             db.insert(Row::active_stream(stream, Some(owner))).await;
             let row = table.row().stream(stream);
-            let row = if verb[0] == "release" {
+            let row = if verb[0] == "release-lease" {
                 row.leased_by(gone, "5m")
             } else {
                 row.parked()

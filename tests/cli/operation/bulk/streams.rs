@@ -353,14 +353,11 @@ async fn a_second_release_frees_what_the_first_skipped(db: TestDatabase) {
     .await;
 
     let id = stream.to_string();
-    change_command(
-        &db,
-        &["stream", "quarantine", &id, "--accept-deletion", "--yes"],
-    )
-    .run()
-    .expect_status(0);
+    change_command(&db, &["stream", "park", &id, "--accept-deletion", "--yes"])
+        .run()
+        .expect_status(0);
 
-    let release = ["stream", "release", &id, "--yes"];
+    let release = ["stream", "unpark", &id, "--yes"];
     assert_eq!(
         totals(&change_command(&db, &release).run().expect_status(3)),
         [14, 13, 1, 0, 0]
@@ -399,13 +396,13 @@ async fn a_separately_parked_row_stays_parked(db: TestDatabase) {
         .run()
         .expect_status(0);
 
-    let quarantine = ["stream", "quarantine", &id, "--accept-deletion", "--yes"];
+    let quarantine = ["stream", "park", &id, "--accept-deletion", "--yes"];
     assert_eq!(
         totals(&change_command(&db, &quarantine).run().expect_status(0)),
         [13, 13, 0, 0, 0]
     );
 
-    let freed = change_command(&db, &["stream", "release", &id, "--yes"])
+    let freed = change_command(&db, &["stream", "unpark", &id, "--yes"])
         .run()
         .expect_status(0);
     assert_eq!(
