@@ -47,11 +47,6 @@ impl<'a> ErrorText<'a> {
     pub fn parse(text: &'a str) -> Self {
         chain::parse(unwrap_error(first_chars(text, MAX_CHARS_READ)))
     }
-
-    /// Parses a text as whizbang 0.3.0 did, which took a worker's prefix for part of the error.
-    pub fn parse_with_prefix(text: &'a str) -> Self {
-        chain::parse(last_error(first_chars(text, MAX_CHARS_READ)))
-    }
 }
 
 /// The part of an error that is read, without its secrets.

@@ -10,7 +10,7 @@ use crate::base::glob::{Glob, MAX_PATTERN_BYTES};
 use crate::base::message_type::MessageType;
 use crate::domain::error_text::simple_name;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::signature::{ErrorGroupKey, ErrorSignature, group_keys};
+use crate::domain::signature::{ErrorSignature, signature};
 
 /// A configured rule. Conditions without values are ignored.
 #[derive(Clone, Debug)]
@@ -216,8 +216,8 @@ impl ConfiguredRule {
         {
             return Some("error_matches");
         }
-        if is_unmet(&self.signatures, |signature| {
-            group_keys(case.error).contains(&ErrorGroupKey(Some(*signature)))
+        if is_unmet(&self.signatures, |wanted| {
+            case.error.and_then(signature) == Some(*wanted)
         }) {
             return Some("signature");
         }

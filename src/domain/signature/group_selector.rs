@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use super::{ErrorGroupKey, group_keys};
+use super::{ErrorGroupKey, signature};
 
 /// How many of a signature's 16 digits its short form has.
 const SHORT_DIGITS: usize = 8;
@@ -25,13 +25,8 @@ impl GroupSelector {
 
     /// Whether any of `selectors` selects the group of this error.
     pub fn any_selects(selectors: &[Self], error: Option<&str>) -> bool {
-        let keys @ [current, ..] = group_keys(error);
-
-        // No release has printed a short form of the older signatures.
-        selectors.contains(&Self::short(current))
-            || keys
-                .iter()
-                .any(|key| selectors.contains(&Self::Whole(*key)))
+        let key = ErrorGroupKey(error.and_then(signature));
+        selectors.contains(&Self::Whole(key)) || selectors.contains(&Self::short(key))
     }
 }
 
@@ -64,7 +59,6 @@ impl FromStr for GroupSelector {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::signature::signature;
 
     #[test]
     fn both_printed_forms_select_their_group_and_no_other() {

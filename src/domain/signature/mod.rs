@@ -1,8 +1,7 @@
 //! Error signatures: one short value for all errors that have the same cause.
 //!
 //! Scripts, rules and requests contain signatures, and those must keep selecting the same errors.
-//! So the rules of each release are kept, as [`version_1`] or as a case of [`SignatureRules`]. The
-//! tests pin the values.
+//! So the tests pin the values.
 //!
 //! Calls to different hosts share a signature if they fail in the same way. A projection stores
 //! only the exception's message, so its errors are grouped by that alone.
@@ -17,7 +16,6 @@ mod template;
 #[cfg(test)]
 mod tests;
 mod values;
-mod version_1;
 
 use std::fmt;
 use std::str::FromStr;
@@ -34,14 +32,6 @@ use super::error_text::{ErrorText, mention_other_errors};
 /// rule doesn't affect keep their signatures, and with them their alerts and acknowledgements.
 const VERSION: u8 = 2;
 
-#[derive(Clone, Copy)]
-enum SignatureRules {
-    /// Those of whizbang 0.3.0.
-    Version2,
-    /// These also ignore a worker's prefix, the words in a date, and the end of a pod's name.
-    Current,
-}
-
 /// How many of the application's frames are hashed.
 const HASHED_FRAMES: usize = 3;
 /// How many errors of an `AggregateException` its masked form lists.
@@ -52,9 +42,9 @@ const MAX_LISTED_PATTERNS: usize = 3;
 pub struct ErrorSignature(u64);
 
 impl ErrorSignature {
-    fn hash(version: u8, lines: &[String]) -> Self {
+    fn hash(lines: &[String]) -> Self {
         let mut hash = Sha256::new();
-        hash.update([version]);
+        hash.update([VERSION]);
         hash.update(lines.join("\n"));
 
         let mut first_bytes = [0; 8];
@@ -68,18 +58,8 @@ impl ErrorSignature {
 /// It covers the exception of the [headline](super::error_text::headline), with the values in its
 /// message masked, and the application's innermost frames.
 pub fn signature(text: &str) -> Option<ErrorSignature> {
-    compute(&ErrorText::parse(text), SignatureRules::Current)
-}
-
-fn version_2_signature(text: &str) -> Option<ErrorSignature> {
-    compute(
-        &ErrorText::parse_with_prefix(text),
-        SignatureRules::Version2,
-    )
-}
-
-fn compute(error: &ErrorText<'_>, rules: SignatureRules) -> Option<ErrorSignature> {
-    let mut causes = distinct_causes(error, rules);
+    let error = ErrorText::parse(text);
+    let mut causes = distinct_causes(&error);
 
     // The order of an aggregate's errors may be a matter of timing, and only the first is followed
     // by the frames of the caller.
@@ -93,14 +73,7 @@ fn compute(error: &ErrorText<'_>, rules: SignatureRules) -> Option<ErrorSignatur
     }
 
     let is_blank = lines.iter().all(String::is_empty);
-    (!is_blank).then(|| ErrorSignature::hash(VERSION, &lines))
-}
-
-/// Lists the keys that select an error: its group in this version, and in
-/// earlier releases.
-pub fn group_keys(text: Option<&str>) -> [ErrorGroupKey; 3] {
-    [signature, version_2_signature, version_1::signature]
-        .map(|hash| ErrorGroupKey(text.and_then(hash)))
+    (!is_blank).then(|| ErrorSignature::hash(&lines))
 }
 
 /// The readable part of the signature: the headline with its values masked. It keeps what
@@ -109,7 +82,7 @@ pub fn group_keys(text: Option<&str>) -> [ErrorGroupKey; 3] {
 /// It is empty for blank text, and is not escaped for a terminal.
 pub fn normalize_error(text: &str) -> String {
     let error = ErrorText::parse(text);
-    let mut patterns: Vec<String> = distinct_causes(&error, SignatureRules::Current)
+    let mut patterns: Vec<String> = distinct_causes(&error)
         .into_iter()
         .map(|cause| cause.pattern)
         .collect();
@@ -132,13 +105,10 @@ pub fn exception_type(text: &str) -> Option<&str> {
 }
 
 /// Masks the chains of an error, leaving out those that repeat an earlier one's cause.
-fn distinct_causes<'e, 'a>(
-    error: &'e ErrorText<'a>,
-    rules: SignatureRules,
-) -> Vec<MaskedChain<'e, 'a>> {
+fn distinct_causes<'e, 'a>(error: &'e ErrorText<'a>) -> Vec<MaskedChain<'e, 'a>> {
     let mut causes: Vec<MaskedChain<'_, '_>> = Vec::new();
     for chain in &error.chains {
-        let cause = MaskedChain::new(chain, rules);
+        let cause = MaskedChain::new(chain);
         if causes.iter().all(|earlier| earlier.key != cause.key) {
             causes.push(cause);
         }

@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use super::scrub::{MAX_MESSAGE_CHARS, scrub};
-use super::{SignatureRules, dates_and_pods, identifiers, json_answer, values};
+use super::{dates_and_pods, identifiers, json_answer, values};
 use crate::base::text::{find_rare, first_chars};
 use crate::domain::error_text::{
     DotNetException, ExceptionChain, join_type_and_message, status, useful_parts,
@@ -47,18 +47,14 @@ pub(super) struct MaskedChain<'e, 'a> {
 }
 
 impl<'e, 'a> MaskedChain<'e, 'a> {
-    pub fn new(chain: &'e ExceptionChain<'a>, rules: SignatureRules) -> Self {
+    pub fn new(chain: &'e ExceptionChain<'a>) -> Self {
         let exception = chain.cause();
         let mut explanations = Vec::new();
 
         // The same validation failure may be listed for any number of items.
         let mut parts: Vec<String> = Vec::new();
         for message in useful_parts(exception) {
-            let message = match rules {
-                SignatureRules::Current => dates_and_pods::mask(&message),
-                SignatureRules::Version2 => message,
-            };
-
+            let message = dates_and_pods::mask(&message);
             let part = mask_message(exception.type_name, &message, &mut explanations);
             if !parts.contains(&part) {
                 parts.push(part);

@@ -8,7 +8,6 @@
 use std::collections::BTreeMap;
 
 use super::identifiers::{CODE_PREFIXES, MAX_DIGITS_IN_NAME, introduces_code};
-use super::version_1::RELEASED_CHARS_READ;
 use super::{ErrorSignature, signature};
 use crate::base::text::first_chars;
 use crate::domain::error_text::{MAX_CHARS_READ, last_error};
@@ -73,14 +72,13 @@ impl SignatureCache {
 /// Replaces the numbers and UUIDs that no rule reads with zeros. The length stays the same.
 fn to_template(text: &str) -> String {
     // A reader that truncates the text may stop within an id.
-    let cuts = [RELEASED_CHARS_READ, MAX_CHARS_READ].map(|count| first_chars(text, count).len());
+    let cut = first_chars(text, MAX_CHARS_READ).len();
 
     // An inbox error has its values twice, and the second copy follows the frames of the first.
     let (before, last) = text.split_at(text.len() - last_error(text).len());
     let mut template = String::with_capacity(text.len());
     for part in [before, last] {
-        let cuts = cuts.map(|cut| cut.saturating_sub(template.len()));
-        let message = blank_message(part, cuts);
+        let message = blank_message(part, cut.saturating_sub(template.len()));
         template.extend([&message, &part[message.len()..]]);
     }
     template
@@ -89,13 +87,13 @@ fn to_template(text: &str) -> String {
 /// Returns the first lines of an error with zeros for their values.
 ///
 /// It stops at the first line that may be a frame, because digits in the name of a method matter,
-/// at the first line with JSON, which may contain an error code, and at one that has a cut.
-fn blank_message(error: &str, cuts: [usize; 2]) -> String {
+/// at the first line with JSON, which may contain an error code, and at the one that has the cut.
+fn blank_message(error: &str, cut: usize) -> String {
     let mut message = String::new();
     for line in error.split_inclusive('\n') {
         let may_be_frame = line.starts_with(char::is_whitespace) && !line.starts_with(" ---> ");
         let interior = message.len() + 1..message.len() + line.len();
-        if may_be_frame || line.contains('{') || cuts.iter().any(|cut| interior.contains(cut)) {
+        if may_be_frame || line.contains('{') || interior.contains(&cut) {
             break;
         }
 
@@ -178,7 +176,6 @@ mod tests {
     use super::*;
     use crate::base::instant::Instant;
     use crate::domain::judgement::{FailureCase, Judge};
-    use crate::domain::signature::group_keys;
     use proptest::prelude::*;
 
     #[test]
@@ -293,7 +290,7 @@ mod tests {
                     .map(|judgement| (judgement.verdict, judgement.rule));
                 let exceptions = case.exception_types.join(" ");
                 let repeats = judge.repeats_to_change_verdict(&case);
-                (group_keys(Some(text)), case.status, exceptions, decision, repeats)
+                (signature(text), case.status, exceptions, decision, repeats)
             };
             prop_assert_eq!(judge_text(&text), judge_text(&to_template(&text)));
         }

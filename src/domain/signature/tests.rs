@@ -21,94 +21,53 @@ fn signature_hex(text: &str) -> String {
         .unwrap_or_default()
 }
 
-/// Texts with the signatures that whizbang 0.2.0 printed for them, and those of version 2.
-const PINNED: &[(&str, &str, &str)] = &[
-    (TRACE, "c193c66497bd5535", "b4f1af69eb337e9c"),
-    ("boom", "a1664e7602f91954", "a56b0ccdc59da99d"),
+/// Texts with their signatures, which users have stored in rules and scripts.
+const PINNED: &[(&str, &str)] = &[
+    (TRACE, "b4f1af69eb337e9c"),
+    ("boom", "a56b0ccdc59da99d"),
     (
         "Attempt 3 ended without a reported outcome",
-        "1ea63975c9bc7837",
         "ddc21cd5c05d215b",
     ),
     (
         "Npgsql.PostgresException (0x80004005): 23505: duplicate key value violates unique \
          constraint \"uq\"",
-        "85844c3918b88003",
         "934743e9d14d2b10",
     ),
-    (
-        "接続できません: 10.0.0.7:5432",
-        "75fd4b435438f181",
-        "6841db25bdc17ff6",
-    ),
-    (
-        "System.TimeoutException",
-        "c4d18db4e0f58a50",
-        "f1dbeb3340a2a12e",
-    ),
+    ("接続できません: 10.0.0.7:5432", "6841db25bdc17ff6"),
+    ("System.TimeoutException", "f1dbeb3340a2a12e"),
     (
         "System.Text.Json.JsonException: Not a number. Path: $.Lines[0].Price | LineNumber: \
          0\n ---> System.InvalidOperationException: no\n   at InvokeStub_A.Run()\n   at \
          Shop.A.Run()",
-        "3c084ca97803b3a5",
         "f98a88c080ae4ab8",
     ),
     (
         "A.ApiException: status 402: {\"code\":\"card_declined\",\"message\":\"No\"}",
-        "a19b732465cfb649",
         "dc8558b6e61b7b01",
     ),
     (
         "Grpc.Core.RpcException: Status(StatusCode=\"NotFound\", Detail=\"no user \
          erika\")\n   at Whizbang.Worker.Run()",
-        "ae866868370f8cb1",
         "63b0b2141a27c8fd",
     ),
     (
         "System.AggregateException: x\n ---> A.BException: b\n   at System.A.B()\n   --- \
          End of inner exception stack trace ---\n ---> (Inner Exception #1) A.CException: \
          c<---",
-        "57e71f6b2e417057",
         "ebc212b861aeb51b",
     ),
     (
         "A.BException: Kunde „Erika“ ist gesperrt.\n   bei Shop.A.Run()",
-        "d796ff1ae0ffeb1c",
         "d726fbc01ce2ff2d",
     ),
 ];
 
 #[test]
-fn released_signatures_keep_their_values() {
-    for (text, version_1, version_2) in PINNED {
-        let keys = group_keys(Some(text)).map(|key| key.to_string());
-        assert_eq!(keys, [*version_2, *version_2, *version_1], "{text}");
+fn signatures_keep_their_values() {
+    for (text, pinned) in PINNED {
+        assert_eq!(signature_hex(text), *pinned, "{text}");
     }
-}
-
-#[test]
-fn a_signature_of_0_3_0_still_selects_an_error_whose_group_has_changed() {
-    for (text, released) in [
-        (
-            "Lifecycle stage PostInbox failed: A.BException: no",
-            "2a1d23003f9dbd3d",
-        ),
-        ("BrokerDeadLetter: Expired — too late", "82ba183c2c92e16c"),
-        ("No rate on 12/28/2026 11:59:00 PM", "32b8fb736d87a3fd"),
-    ] {
-        let [current, version_2, _] = group_keys(Some(text)).map(|key| key.to_string());
-
-        assert_eq!(version_2, released, "{text}");
-        assert_ne!(current, released, "{text}");
-    }
-}
-
-#[test]
-fn version_1_reads_only_as_much_as_it_did() {
-    let [current, _, released] = group_keys(Some(&after_framework_frames("Shop.A.Run")));
-    let [other, _, other_released] = group_keys(Some(&after_framework_frames("Shop.B.Run")));
-    assert_ne!(current, other);
-    assert_eq!(released, other_released);
 }
 
 /// An error whose only application frame comes after more than 4,000 characters.

@@ -356,40 +356,6 @@ async fn groups_of_several_services_stay_apart(db: TestDatabase) {
     assert!(found.iter().all(|group| group["count"] == 1));
 }
 
-fn http_error(status: u16) -> String {
-    format!(
-        "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
-         {status}.\n   at Shop.Carrier.Send(Parcel p)"
-    )
-}
-
-/// The signature that whizbang 0.2.0 printed for [`http_error`], whatever the status.
-const RELEASED_SIGNATURE: &str = "bb30414226a8b9ae";
-
-#[suite::test(quick)]
-async fn a_released_signature_still_selects_all_that_it_did() {
-    let db = TestDatabase::new(Era::EPlus).await;
-    for error in [http_error(400), http_error(503), timeout_error(1)] {
-        db.insert(DeadLetter::outbox().error(&error)).await;
-        db.insert(WorkTable::Outbox.row().attempts(12).failed(&error))
-            .await;
-    }
-
-    let selection = ["--signature", RELEASED_SIGNATURE];
-    assert_eq!(fetch_groups(&db, &selection).len(), 2);
-
-    let select = |command: &[&str]| {
-        let whizbang = Whizbang::new(&db).args(command).args(selection);
-        whizbang.args(["-o", "json"]).run().expect_status(0).json()
-    };
-    for list in [["dlq", "list"], ["poison", "list"]] {
-        assert_eq!(select(&list)["data"].as_array().unwrap().len(), 2);
-    }
-
-    let held = select(&["dlq", "hold", "--reason", "r", "--yes"]);
-    assert_eq!(held["summary"]["done"], 2);
-}
-
 #[suite::test]
 async fn a_long_trace_is_grouped_by_its_application_frames() {
     let db = TestDatabase::new(Era::EPlus).await;
