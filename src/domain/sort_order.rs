@@ -94,31 +94,20 @@ impl CursorKey for Uuid {
 /// The position of a dead letter in a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct DeadLetterPosition {
-    /// `None` if the list is sorted by id alone. Versions up to 0.2.0 did that, and a list that one
-    /// of them began continues that way, so that it neither skips nor repeats a row.
-    pub dead_lettered_at: Option<Instant>,
+    pub dead_lettered_at: Instant,
     pub id: Uuid,
 }
 
 impl CursorKey for DeadLetterPosition {
     fn to_parts(&self) -> Vec<String> {
-        match self.dead_lettered_at {
-            Some(time) => (time, self.id).to_parts(),
-            None => self.id.to_parts(),
-        }
+        (self.dead_lettered_at, self.id).to_parts()
     }
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
-        if let Some((time, id)) = CursorKey::from_parts(parts) {
-            return Some(Self {
-                dead_lettered_at: Some(time),
-                id,
-            });
-        }
-
+        let (dead_lettered_at, id) = CursorKey::from_parts(parts)?;
         Some(Self {
-            dead_lettered_at: None,
-            id: Uuid::from_parts(parts)?,
+            dead_lettered_at,
+            id,
         })
     }
 }

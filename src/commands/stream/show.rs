@@ -187,8 +187,8 @@ impl CursorKey for EntryKey {
             self.at.to_pg_micros().to_string(),
             self.tiebreaker.to_string(),
             self.dead_letter_id.to_string(),
+            self.sequence.to_string(),
         ];
-        parts.extend(self.sequence.map(|sequence| sequence.to_string()));
         if !self.place_in_delivery.is_empty() {
             parts.push(self.place_in_delivery.clone());
         }
@@ -200,9 +200,8 @@ impl CursorKey for EntryKey {
             return None;
         };
         let (sequence, place_in_delivery) = match rest {
-            [] => (None, ""),
-            [sequence] => (Some(sequence.parse().ok()?), ""),
-            [sequence, place] => (Some(sequence.parse().ok()?), *place),
+            [sequence] => (sequence, ""),
+            [sequence, place] => (sequence, *place),
             _ => return None,
         };
 
@@ -211,7 +210,7 @@ impl CursorKey for EntryKey {
             table_number: table.parse().ok()?,
             perspective: (*perspective).to_owned(),
             at: Instant::from_pg_micros(at.parse().ok()?),
-            sequence,
+            sequence: sequence.parse().ok()?,
             place_in_delivery: place_in_delivery.to_owned(),
             tiebreaker: parse_uuid(tie).ok()?,
             dead_letter_id: parse_uuid(dead_letter).ok()?,

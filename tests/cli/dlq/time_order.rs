@@ -23,7 +23,8 @@ async fn insert_old_dead_letters(db: &TestDatabase, count: u128) -> Vec<Uuid> {
 }
 
 /// Follows the cursors to the end of the list, and returns the ids.
-fn fetch_all_pages(db: &TestDatabase, flags: &[&str], mut cursor: Option<String>) -> Value {
+fn fetch_all_pages(db: &TestDatabase, flags: &[&str]) -> Value {
+    let mut cursor: Option<String> = None;
     let mut ids = Vec::new();
     loop {
         let mut list = Whizbang::new(db)
@@ -85,29 +86,10 @@ async fn a_new_dead_letter_comes_before_old_ones_with_random_ids(db: TestDatabas
     ids.insert(0, db.insert(DeadLetter::outbox()).await);
 
     watch.run().expect_status(12);
-    assert_eq!(fetch_all_pages(&db, &[], None), json!(ids));
+    assert_eq!(fetch_all_pages(&db, &[]), json!(ids));
 
     ids.reverse();
-    assert_eq!(
-        fetch_all_pages(&db, &["--sort", "oldest"], None),
-        json!(ids)
-    );
-}
-
-#[suite::test(quick, era(C))]
-async fn a_released_cursor_continues_the_list_that_it_came_from(db: TestDatabase) {
-    let old = insert_old_dead_letters(&db, 5).await;
-    let new = db.insert(DeadLetter::outbox()).await;
-
-    let newest_first = fetch_all_pages(&db, &[], Some(format!("{}~orders_svc", old[3])));
-    assert_eq!(newest_first, json!([old[2], old[1], old[0], new]));
-
-    let oldest_first = fetch_all_pages(
-        &db,
-        &["--sort", "oldest"],
-        Some(format!("oldest~{}~orders_svc", old[0])),
-    );
-    assert_eq!(oldest_first, json!(old[1..]));
+    assert_eq!(fetch_all_pages(&db, &["--sort", "oldest"]), json!(ids));
 }
 
 #[suite::test(any_era)]

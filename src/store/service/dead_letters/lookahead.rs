@@ -40,7 +40,7 @@ impl Lookahead {
     ) -> Result<Vec<ListedLetter>> {
         let is_first = !std::mem::replace(&mut self.has_read_page, true);
         let is_partial = partial_reads::row_limit(tx, TablePart::DeadLetters).is_some();
-        if is_first || is_partial || page.is_ordered_by_id() {
+        if is_first || is_partial {
             return list_among(tx, page, &AdmittedRows::ANY).await;
         }
 
@@ -78,8 +78,7 @@ impl Lookahead {
         let query = window.bind(POSITIONS, &AdmittedRows::ANY, tx);
 
         self.positions.clear();
-        let add = |(at, id): (Instant, _)| {
-            let dead_lettered_at = Some(at);
+        let add = |(dead_lettered_at, id): (Instant, _)| {
             self.positions.push(DeadLetterPosition {
                 dead_lettered_at,
                 id,

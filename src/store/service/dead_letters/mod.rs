@@ -127,18 +127,13 @@ pub struct PageRequest<'a> {
 }
 
 impl PageRequest<'_> {
-    fn is_ordered_by_id(&self) -> bool {
-        self.after
-            .is_some_and(|(position, _)| position.dead_lettered_at.is_none())
-    }
-
     /// Binds the parameters of `page.sql`.
     fn bind(&self, query: Query, admitted: &AdmittedRows, tx: &ReadTx<'_>) -> Statement {
         let previous = self.after.map(|(position, _)| position);
-        let previous_time = previous.and_then(|position| position.dead_lettered_at);
+        let previous_time = previous.map(|position| position.dead_lettered_at);
 
         filters::bind_dead_letter_filter(query, self.filter, admitted, FilterContext::from_tx(tx))
-            .param("after_time", previous_time.unwrap_or(Instant::NegInfinity))
+            .param("after_time", previous_time)
             .param("after_id", previous.map(|position| position.id))
             .param(
                 "inclusive",
@@ -146,7 +141,6 @@ impl PageRequest<'_> {
             )
             .param("limit", self.limit)
             .param("newest_first", self.order == TimeOrder::Newest)
-            .param("by_id_alone", self.is_ordered_by_id())
     }
 }
 
@@ -181,11 +175,7 @@ async fn list_among(
     }
 
     let position = |listed: ListedAt| DeadLetterPosition {
-        dead_lettered_at: if page.is_ordered_by_id() {
-            None
-        } else {
-            Some(listed.dead_lettered_at)
-        },
+        dead_lettered_at: listed.dead_lettered_at,
         id: listed.dead_letter_id,
     };
 

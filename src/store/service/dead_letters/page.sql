@@ -3,8 +3,7 @@
 , page AS NOT MATERIALIZED (
     SELECT place.at, place.id
     FROM passing AS d
-    CROSS JOIN LATERAL (SELECT CASE WHEN $by_id_alone::boolean THEN '-infinity'
-                        ELSE d.dead_lettered_at END, d.dead_letter_id) AS place (at, id)
+    CROSS JOIN LATERAL (SELECT d.dead_lettered_at, d.dead_letter_id) AS place (at, id)
     WHERE $after_id::uuid IS NULL
        OR continues_page((place.at, place.id), ($after_time::timestamptz, $after_id), $newest_first)
        OR $inclusive AND (place.at, place.id) = ($after_time, $after_id)

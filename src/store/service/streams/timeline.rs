@@ -49,22 +49,14 @@ pub struct EntryKey {
     pub table_number: i32,
     pub perspective: String,
     pub at: Instant,
-    /// The position or version that orders entries of the same time. It is `None` in a list that
-    /// continues from a cursor of 0.7.0 or earlier, which went by ids.
-    pub sequence: Option<i64>,
-    /// What orders an inbox row within its delivery. It is empty if the service goes by ids, and in
-    /// a list that continues from a cursor of 0.8.0 or earlier.
+    /// The position or version that orders entries of the same time.
+    pub sequence: i64,
+    /// What orders an inbox row within its delivery. It is empty if the service goes by ids.
     pub place_in_delivery: String,
     /// The id that breaks the last tie.
     pub tiebreaker: Uuid,
     /// Nil for a work row.
     pub dead_letter_id: Uuid,
-}
-
-impl EntryKey {
-    fn is_inbox_row_placed_by_id(&self) -> bool {
-        self.table_number == 2 && self.dead_letter_id.is_nil() && self.place_in_delivery.is_empty()
-    }
 }
 
 /// A work row or dead letter in a timeline.
@@ -92,7 +84,7 @@ struct PositionRow {
     place: i32,
     perspective: String,
     at: Instant,
-    sequence: Option<i64>,
+    sequence: i64,
     #[sqlx(default)]
     delivery: String,
     tie: Uuid,
@@ -141,9 +133,6 @@ pub async fn fetch_timeline(
     after: Option<(&EntryKey, bool)>,
     limit: i64,
 ) -> Result<Vec<StreamTimelineEntry>> {
-    let after_sequence = after.and_then(|(key, _)| key.sequence);
-    let by_id = after.is_some() && after_sequence.is_none();
-    let inbox_by_id = by_id || after.is_some_and(|(key, _)| key.is_inbox_row_placed_by_id());
     let query = |sql: Query| -> Statement {
         statement(sql)
             .param("streams", streams.to_vec())
@@ -156,7 +145,7 @@ pub async fn fetch_timeline(
                 after.map(|(key, _)| key.perspective.clone()),
             )
             .param("after_time", after.map(|(key, _)| key.at))
-            .param("after_sequence", after_sequence.unwrap_or(0))
+            .param("after_sequence", after.map(|(key, _)| key.sequence))
             .param("after_tie", after.map(|(key, _)| key.tiebreaker))
             .param(
                 "after_dead_letter",
@@ -172,17 +161,15 @@ pub async fn fetch_timeline(
     }
 
     let mut statements = vec![
-        query(TIMELINE_OUTBOX)
-            .param("by_id", by_id)
-            .param("only_indexed", only_indexed),
-        query(TIMELINE_INBOX).param("by_id", inbox_by_id).param(
+        query(TIMELINE_OUTBOX).param("only_indexed", only_indexed),
+        query(TIMELINE_INBOX).param(
             "after_delivery",
             after.map(|(key, _)| key.place_in_delivery.clone()),
         ),
-        query(TIMELINE_PERSPECTIVE).param("by_id", by_id),
+        query(TIMELINE_PERSPECTIVE),
     ];
     if tx.capabilities().has_dead_letters() {
-        statements.push(query(TIMELINE_DEAD_LETTERS).param("by_id", by_id));
+        statements.push(query(TIMELINE_DEAD_LETTERS));
     }
 
     let mut positions: Vec<PositionRow> = Vec::new();
@@ -193,11 +180,6 @@ pub async fn fetch_timeline(
         );
     }
 
-    if by_id {
-        for position in &mut positions {
-            position.sequence = None;
-        }
-    }
     positions.sort_by_cached_key(PositionRow::key);
     positions.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
     fetch_entries(tx, positions).await
@@ -228,7 +210,7 @@ pub async fn fetch_unplaced(
         place: entry.place,
         perspective: String::new(),
         at: entry.at,
-        sequence: None,
+        sequence: 0,
         delivery: String::new(),
         tie: entry.message_id,
         message_id: entry.message_id,

@@ -17,7 +17,8 @@ fn read(db: &TestDatabase, line: &str) -> Value {
 }
 
 /// Pages through `stream show` one row at a time, and returns the numbers of the messages.
-fn list(db: &TestDatabase, messages: &[Message], mut cursor: Option<String>) -> Vec<i32> {
+fn list(db: &TestDatabase, messages: &[Message]) -> Vec<i32> {
+    let mut cursor: Option<String> = None;
     let mut numbers = Vec::new();
     loop {
         let after = cursor.map_or_else(String::new, |cursor| format!(" --after {cursor}"));
@@ -58,10 +59,10 @@ async fn the_first_message_of_a_store_call_is_its_head(db: TestDatabase) {
         let head = &read(&db, line)["data"][0]["message_id"];
         assert_eq!(*head, json!(messages[0].id), "{line}");
     }
-    assert_eq!(list(&db, &messages, None), [1, 2, 3]);
+    assert_eq!(list(&db, &messages), [1, 2, 3]);
 
     kill(&mut worker, &messages).await;
-    assert_eq!(list(&db, &messages, None), [1, 2, 3]);
+    assert_eq!(list(&db, &messages), [1, 2, 3]);
 }
 
 #[suite::test(era(EPlus))]
@@ -76,7 +77,7 @@ async fn projection_items_are_listed_by_version(db: TestDatabase) {
         db.insert(item.stream(event.stream).event(event.id)).await;
     }
 
-    assert_eq!(list(&db, &events, None), [1, 2, 3]);
+    assert_eq!(list(&db, &events), [1, 2, 3]);
 }
 
 #[suite::test(era(EPlus))]
@@ -98,23 +99,6 @@ async fn a_projection_is_past_the_events_with_lower_versions(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(EPlus))]
-async fn a_released_cursor_continues_in_the_order_of_the_ids(db: TestDatabase) {
-    let messages = emit(&db, "eee", StoreCalls::One).await;
-    let micros: i64 = db
-        .scalar(
-            "SELECT (extract(epoch FROM max(created_at) - '2000-01-01Z') * 1000000)::bigint
-             FROM wh_outbox",
-        )
-        .await;
-    let Message { stream, id, .. } = messages[2];
-    let nil = uuid::Uuid::nil();
-
-    let cursor = format!("{stream}~1~~{micros}~{id}~{nil}~orders_svc");
-
-    assert_eq!(list(&db, &messages, Some(cursor)), [2, 1]);
-}
-
 /// Receives three events in one delivery. Their sequences rise, and their ids descend.
 async fn deliver_together(db: &TestDatabase) -> [Message; 3] {
     let events = Message::events_with_ids([3, 2, 1]).map(|event| Message {
@@ -132,7 +116,7 @@ async fn deliver_together(db: &TestDatabase) -> [Message; 3] {
 async fn one_delivery_waits_in_the_order_of_its_sender(db: TestDatabase) {
     let events = deliver_together(&db).await;
     let [_, second, third] = &events;
-    assert_eq!(list(&db, &events, None), [1, 2, 3]);
+    assert_eq!(list(&db, &events), [1, 2, 3]);
 
     run_change(&db, &format!("park {} --until +2h", second.id)).expect_status(0);
     let (runnable, _) = Worker::start(&db).await.claim_received().await;
@@ -158,23 +142,5 @@ async fn one_delivery_waits_in_the_order_of_its_sender(db: TestDatabase) {
 
 #[suite::test(era(S))]
 async fn without_positions_one_delivery_goes_by_id(db: TestDatabase) {
-    assert_eq!(list(&db, &deliver_together(&db).await, None), [3, 2, 1]);
-}
-
-#[suite::test(era(EPlus))]
-async fn a_released_cursor_continues_a_delivery_by_id(db: TestDatabase) {
-    let events = deliver_together(&db).await;
-    let micros: i64 = db
-        .scalar(
-            "SELECT (extract(epoch FROM max(received_at) - '2000-01-01Z') * 1000000)::bigint
-             FROM wh_inbox",
-        )
-        .await;
-    let Message { stream, id, .. } = events[2];
-    let nil = uuid::Uuid::nil();
-
-    for sequence in ["", "0~"] {
-        let cursor = format!("{stream}~2~~{micros}~{id}~{nil}~{sequence}orders_svc");
-        assert_eq!(list(&db, &events, Some(cursor)), [2, 1]);
-    }
+    assert_eq!(list(&db, &deliver_together(&db).await), [3, 2, 1]);
 }

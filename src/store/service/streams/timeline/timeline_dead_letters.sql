@@ -14,11 +14,10 @@ FROM (
     SELECT d.stream_id,
            CASE d.source_table WHEN 'wh_outbox' THEN 1 WHEN 'wh_perspective_events' THEN 3 ELSE 2 END AS place,
            coalesce(CASE WHEN is_projection_item(d) THEN d.perspective_name END, '') COLLATE "C" AS perspective,
-           CASE WHEN is_projection_item(d) THEN '-infinity'::timestamptz ELSE coalesce(
-               CASE WHEN $by_id THEN emission_time_of(NULL, d.source_id) ELSE d.ordering_time END, d.dead_lettered_at
-           ) END AS at,
+           CASE WHEN is_projection_item(d) THEN '-infinity'::timestamptz ELSE coalesce(d.ordering_time, d.dead_lettered_at)
+           END AS at,
            -- Unlike the rank, the version stays the same from one page to the next.
-           CASE WHEN $by_id THEN 0 ELSE coalesce(d.version, 2147483647) END::bigint AS sequence,
+           coalesce(d.version, 2147483647)::bigint AS sequence,
            coalesce(d.ordering_id, d.source_id) AS tie,
            d.source_id AS message_id, d.dead_letter_id
     FROM in_emission_order(letter) AS d

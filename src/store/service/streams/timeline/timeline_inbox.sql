@@ -11,7 +11,7 @@ FROM (
     FROM (
         SELECT w.stream_id, w.received_at AS at, w.message_id AS tie, w.message_id, w.processed_at IS NULL AS open,
                w.processed_at IS NULL AND w.is_unstored AS in_line,
-               event_blocks(w) AS blocks, CASE WHEN $by_id THEN '' ELSE place_in_delivery(w.message_id) END AS delivery
+               event_blocks(w) AS blocks, place_in_delivery(w.message_id) AS delivery
         FROM inbox_rows AS w
         WHERE w.stream_id = ANY ($streams)
     ) AS item

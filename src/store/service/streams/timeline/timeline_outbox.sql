@@ -8,7 +8,7 @@ FROM (
            count(*) FILTER (WHERE blocks) OVER (PARTITION BY stream_id ORDER BY at)
                - count(*) FILTER (WHERE blocks) OVER (PARTITION BY stream_id, at) AS before
     FROM (
-        SELECT w.stream_id, w.created_at AS at, CASE WHEN $by_id THEN 0 ELSE position_of(w) END AS sequence,
+        SELECT w.stream_id, w.created_at AS at, position_of(w) AS sequence,
                w.message_id AS tie, w.message_id, w.processed_at IS NULL AS open,
                coalesce(w.scheduled_for > now() AND w.processed_at IS NULL AND w.coalesce_group IS NULL, false) AS blocks
         FROM outbox_rows AS w

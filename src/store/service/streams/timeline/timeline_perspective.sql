@@ -10,8 +10,7 @@ FROM (
     FROM (
         SELECT w.stream_id, w.perspective_name::text COLLATE "C" AS perspective, '-infinity'::timestamptz AS at, w.event_id AS tie,
                w.event_work_id AS message_id, w.processed_at IS NULL AS open,
-               CASE WHEN $by_id THEN 0 ELSE coalesce(CASE WHEN orders_by_version() THEN version_of(w.event_id) END, 2147483647)
-               END::bigint AS sequence,
+               coalesce(CASE WHEN orders_by_version() THEN version_of(w.event_id) END, 2147483647)::bigint AS sequence,
                item_blocks(w) AS blocks
         FROM perspective_rows AS w
         WHERE w.stream_id = ANY ($streams)
