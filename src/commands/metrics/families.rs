@@ -69,14 +69,9 @@ pub(super) static FAMILIES: &[MetricFamily] = &[
         "Dead letters that are neither requeued nor given up, by failure reason.",
     ),
     MetricFamily::gauge(
-        "whizbang_unrecovered_dead_letters_by_type",
-        "Dead letters that are neither requeued nor given up, by message type; less frequent \
-         types are grouped as other.",
-    ),
-    MetricFamily::gauge(
         "whizbang_unrecovered_dead_letters_by_type_name",
-        "Like whizbang_unrecovered_dead_letters_by_type, but without the assembly's version, so \
-         that a series continues when the version changes.",
+        "Dead letters that are neither requeued nor given up, by message type without the \
+         assembly's version; less frequent types are grouped as other.",
     ),
     MetricFamily::gauge(
         "whizbang_instances",

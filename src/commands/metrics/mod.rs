@@ -11,7 +11,6 @@ pub use self::families::names;
 
 use self::families::FAMILIES;
 use self::samples::OTHER_LABEL;
-use crate::base::message_type::MessageType;
 use crate::domain::cause::CountsByValue;
 use crate::domain::filter::DeadLetterFilter;
 use crate::error::{Error, ExitStatus, Result};
@@ -55,9 +54,7 @@ struct ServiceMetrics {
 /// Unrecovered dead letters by message type.
 struct TypeCounts {
     /// The most frequent types, which get a label of their own.
-    top_types: Vec<(String, i64)>,
-    /// The same, if the versions of a type count as one.
-    top_names: Vec<(String, i64)>,
+    top: Vec<(String, i64)>,
     /// The count of all types.
     total: i64,
 }
@@ -228,35 +225,19 @@ impl MetricsArgs {
         let filter = DeadLetterFilter::default().open_by_default();
 
         let mut types = CountsByValue::default();
-        let mut names = CountsByValue::default();
         let mut total = 0;
-        counts::count(
-            tx,
-            &filter,
-            DeadLetterCountBy::VersionedType,
-            None,
-            |counted| {
-                total = counted.total;
+        counts::count(tx, &filter, DeadLetterCountBy::Type, None, |counted| {
+            total = counted.total;
 
-                // A type that is literally named "other" joins the catch-all label.
-                let stored = counted.key.filter(|name| name != OTHER_LABEL);
-                let name = stored.as_deref().map(MessageType::new);
-                names.add(name.map(MessageType::without_version), counted.count);
-                types.add(stored, counted.count);
-            },
-        )
+            // A type that is literally named "other" joins the catch-all label.
+            let name = counted.key.filter(|name| name != OTHER_LABEL);
+            types.add(name, counted.count);
+        })
         .await?;
 
-        let top = |counts: CountsByValue<String>| {
-            let mut counts = counts.most_frequent_first();
-            counts.truncate(usize::try_from(self.types).unwrap_or(usize::MAX));
-            counts
-        };
-        Ok(TypeCounts {
-            top_types: top(types),
-            top_names: top(names),
-            total,
-        })
+        let mut top = types.most_frequent_first();
+        top.truncate(usize::try_from(self.types).unwrap_or(usize::MAX));
+        Ok(TypeCounts { top, total })
     }
 }
 

@@ -176,25 +176,13 @@ fn expose_dead_letters(out: &mut Exposition, service: MetricLabel<'_>, vitals: &
 }
 
 fn expose_types(out: &mut Exposition, service: MetricLabel<'_>, types: &TypeCounts) {
-    let families = [
-        (
-            "whizbang_unrecovered_dead_letters_by_type",
-            &types.top_types,
-        ),
-        (
-            "whizbang_unrecovered_dead_letters_by_type_name",
-            &types.top_names,
-        ),
-    ];
-
-    for (metric, top) in families {
-        let mut other_count = types.total;
-        for (name, count) in top {
-            out.add_count(metric, &[service, ("type", name)], *count);
-            other_count -= count;
-        }
-        out.add_count(metric, &[service, ("type", OTHER_LABEL)], other_count);
+    let metric = "whizbang_unrecovered_dead_letters_by_type_name";
+    let mut other_count = types.total;
+    for (name, count) in &types.top {
+        out.add_count(metric, &[service, ("type", name)], *count);
+        other_count -= count;
     }
+    out.add_count(metric, &[service, ("type", OTHER_LABEL)], other_count);
 }
 
 fn expose_invariants(out: &mut Exposition, service: MetricLabel<'_>, checks: &[LastCheck]) {

@@ -70,10 +70,6 @@ async fn the_versions_of_a_type_count_as_one(db: TestDatabase) {
             .collect()
     };
     assert_eq!(
-        samples("whizbang_unrecovered_dead_letters_by_type{"),
-        ["1", "1"]
-    );
-    assert_eq!(
         samples("whizbang_unrecovered_dead_letters_by_type_name{"),
         ["2"]
     );

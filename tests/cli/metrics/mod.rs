@@ -73,12 +73,12 @@ const EXPECTED_SAMPLES: &[Sample] = &[
         2.0,
     ),
     (
-        "whizbang_unrecovered_dead_letters_by_type",
+        "whizbang_unrecovered_dead_letters_by_type_name",
         &[("type", ODD_TYPE)],
         1.0,
     ),
     (
-        "whizbang_unrecovered_dead_letters_by_type",
+        "whizbang_unrecovered_dead_letters_by_type_name",
         &[("type", "other")],
         1.0,
     ),
@@ -171,7 +171,7 @@ async fn the_number_of_type_labels_is_limited(db: TestDatabase) {
         }
     }
 
-    let name = "whizbang_unrecovered_dead_letters_by_type";
+    let name = "whizbang_unrecovered_dead_letters_by_type_name";
     for (types, labels, other) in [("2", &["A", "B", "other"][..], 2.0), ("0", &["other"], 7.0)] {
         let all = metrics(&db, &["--types", types]);
         assert_eq!(
@@ -190,7 +190,7 @@ async fn missing_tables_have_no_samples(db: TestDatabase) {
     let all = metrics(&db, &[]);
     for name in [
         "whizbang_dead_letters",
-        "whizbang_unrecovered_dead_letters_by_type",
+        "whizbang_unrecovered_dead_letters_by_type_name",
         "whizbang_open_operations",
     ] {
         assert!(all.values(name, "service").is_empty(), "{name}");

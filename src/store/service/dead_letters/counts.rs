@@ -29,7 +29,6 @@ pub enum DeadLetterCountBy {
     Reason,
     /// The message's type, without its assembly's version.
     Type,
-    VersionedType,
     Status,
     /// The build of the service.
     Generation,

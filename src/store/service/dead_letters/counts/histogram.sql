@@ -21,7 +21,6 @@ FROM (
                     WHEN is_wrapper_type(d.message_type) THEN unversioned_type(sent_type_of(d))
                     ELSE unversioned_type(d.message_type)
                 END
-                WHEN 'versioned-type' THEN sent_type_of(d)
                 WHEN 'status' THEN status_of(d)
                 WHEN 'generation' THEN d.generation
                 WHEN 'stream' THEN sent_stream_of(d)::text
