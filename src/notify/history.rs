@@ -33,8 +33,6 @@ pub(super) struct HistoryCopies {
 struct HistoryLocation {
     database_key: String,
     path: Option<PathBuf>,
-    /// The file of versions before 0.10.0, whose name depends on the login.
-    former_path: Option<PathBuf>,
 }
 
 impl Notifier<'_> {
@@ -47,7 +45,6 @@ impl Notifier<'_> {
         let HistoryLocation {
             database_key: key,
             path,
-            former_path,
         } = self.locate_history(job)?;
         let from_file = open_locked(path);
         let from_database = if is_database_down {
@@ -71,7 +68,6 @@ impl Notifier<'_> {
         };
         // The file is empty at first, and may be damaged after a crash.
         let local = copies.file.as_ref().and_then(parse);
-        let local = local.or_else(|| parse(&File::open(former_path?).ok()?));
         let histories = local.into_iter().chain(from_database.ok());
         let newest = histories.max_by_key(|history| history.revision);
         Ok((newest.unwrap_or_default(), copies))
@@ -103,26 +99,23 @@ impl Notifier<'_> {
             let schemas = context.settings.schemas.value.key();
             let key = format!("{} {job} {fleet} {schemas}", self.webhook);
 
-            let target = &context.settings.target;
-            let dir = context.env.state_dir().map(|dir| dir.join("alerts"));
-            let path_for = |user: &str| {
-                let identity = [
-                    &target.hosts_and_ports(),
-                    &target.database.value,
-                    user,
-                    &key,
-                ];
-                Some(hashed_path(dir.as_ref()?, &identity.join("\n")))
-            };
-
             // A login may be generated for each run. A pooler may choose the database by it, so
             // something has to take its place.
-            let login = &target.user.value;
-            let profile = context.settings.profile.as_ref();
-            let user = profile.map_or_else(|| login.clone(), |it| format!("profile {}", it.value));
+            let target = &context.settings.target;
+            let user = match &context.settings.profile {
+                Some(profile) => format!("profile {}", profile.value),
+                None => target.user.value.clone(),
+            };
+            let identity = [
+                &target.hosts_and_ports(),
+                &target.database.value,
+                &user,
+                &key,
+            ];
+
+            let dir = context.env.state_dir().map(|dir| dir.join("alerts"));
             Ok(HistoryLocation {
-                path: path_for(&user),
-                former_path: path_for(login),
+                path: dir.map(|dir| hashed_path(&dir, &identity.map(String::as_str).join("\n"))),
                 database_key: key,
             })
         })

@@ -50,7 +50,7 @@ pub struct PostDecision {
 
 pub fn decide(history: &AlertHistory, findings: &Alert, time: Instant) -> PostDecision {
     let now = UnixTime::new(time);
-    let mut history = history.upgraded(now);
+    let mut history = history.clone();
     let mut alert = findings.clone();
     add_unsent(&mut alert, std::mem::take(&mut history.unsent));
     let unsent_receipts = std::mem::take(&mut history.unsent_receipts);
@@ -211,8 +211,7 @@ fn mark_news(
                 for cause in causes.iter_mut() {
                     let types = stored_types(cause);
                     let has_new_type = types.iter().any(|name| !known.contains_key(name));
-                    cause.is_new = !known.contains_key(&stored_signature(cause))
-                        || tracked.tracks_types && has_new_type;
+                    cause.is_new = !known.contains_key(&stored_signature(cause)) || has_new_type;
                 }
                 causes.sort_by_key(|cause| !cause.is_new);
             }
@@ -305,7 +304,6 @@ fn observe(
         match sightings.get(key) {
             Some(sighting) => {
                 tracked.last_seen = now;
-                start_tracking_types(tracked, sighting, now);
                 update_peak(tracked, sighting.severity, now);
                 update_causes(tracked, sighting.causes.as_ref(), now);
             }
@@ -325,17 +323,6 @@ fn observe(
         tracked.status != PostStatus::NotPosted || !tracked.last_seen.is_older_than(MAX_GAP, now)
     });
     limit_causes(history);
-}
-
-/// Takes the present types as posted, if an earlier version has posted the problem.
-fn start_tracking_types(tracked: &mut TrackedProblem, sighting: &Sighting, now: UnixTime) {
-    if !std::mem::replace(&mut tracked.tracks_types, true)
-        && let Some(known) = &mut tracked.causes
-    {
-        let found = sighting.causes.iter().flatten();
-        let types = found.filter(|cause| cause.starts_with(TYPE_MARK));
-        known.extend(types.map(|name| (name.clone(), now)));
-    }
 }
 
 fn update_peak(tracked: &mut TrackedProblem, current: Severity, now: UnixTime) {

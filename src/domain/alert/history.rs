@@ -1,7 +1,6 @@
 //! What a job remembers about its incident between runs. It is stored as JSON of at most 64 KB.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::mem::take;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -28,14 +27,6 @@ pub struct AlertHistory {
     pub(super) unsent_receipts: Vec<String>,
     /// The Unix time, in seconds, until which the webhook asked us to wait.
     pub not_before: Option<i64>,
-
-    // Version 0.4 and earlier stored these instead of `tracked`.
-    #[serde(skip_serializing)]
-    problems: BTreeMap<String, (CheckState, i64)>,
-    #[serde(skip_serializing)]
-    acknowledged: BTreeSet<String>,
-    #[serde(skip_serializing)]
-    causes: BTreeMap<String, BTreeSet<String>>,
 }
 
 #[derive(Clone, Debug, Deserialize, PartialEq, Eq, Serialize)]
@@ -51,9 +42,6 @@ pub(super) struct TrackedProblem {
     /// The errors and names that were posted, each with when it was last seen. `None` until they
     /// have been read, and if there are too many.
     pub causes: Option<BTreeMap<String, UnixTime>>,
-    /// Whether `causes` also has the types that have failed recently. Before version 0.6 it didn't.
-    #[serde(default)]
-    pub tracks_types: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub closing_note: Option<String>,
 }
@@ -87,31 +75,6 @@ pub(super) struct UnsentProblem {
 pub(super) struct UnixTime(i64);
 
 impl AlertHistory {
-    /// Converts what an earlier version stored, as if it had been seen `now`.
-    pub(super) fn upgraded(&self, now: UnixTime) -> Self {
-        let mut history = self.clone();
-        let mut causes = take(&mut history.causes);
-
-        let posted = take(&mut history.problems)
-            .into_iter()
-            .map(|(key, (state, count))| (key, PostStatus::Posted, Severity { state, count }));
-        let acknowledged = take(&mut history.acknowledged)
-            .into_iter()
-            .map(|key| (key, PostStatus::Acknowledged, Severity::default()));
-        for (key, status, peak) in posted.chain(acknowledged) {
-            let causes = causes.remove(&key);
-            let problem = TrackedProblem {
-                status,
-                peak,
-                tracks_types: false,
-                causes: causes.map(|causes| causes.into_iter().map(|cause| (cause, now)).collect()),
-                ..TrackedProblem::new(&key, now)
-            };
-            history.tracked.insert(key, problem);
-        }
-        history
-    }
-
     /// Whether the job has posted this problem, and no all-clear for it.
     pub fn has_posted(&self, key: &str) -> bool {
         let problem = self.tracked.get(key);
@@ -129,7 +92,6 @@ impl TrackedProblem {
             peak: Severity::default(),
             last_near_peak: now,
             causes: None,
-            tracks_types: true,
             closing_note: None,
         }
     }

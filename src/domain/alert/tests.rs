@@ -409,20 +409,6 @@ fn an_acknowledged_problem_is_resolved_only_when_it_clears() {
 }
 
 #[test]
-fn the_history_of_an_earlier_version_continues() {
-    let known = failed(3, &["timeout"]);
-    let signature = &known.causes.as_ref().unwrap()[0].key.to_string()[..8];
-    let mut job = Job::with_history(&format!(
-        r#"{{"problems": {{"failed": ["warning", 27]}}, "acknowledged": [],
-             "causes": {{"failed": ["{signature}"]}}, "not_before": null}}"#
-    ));
-
-    assert_eq!(job.run_for(10, &failed_types(&["A"], true)), NOTHING);
-    assert_eq!(job.run(&found([failed(3, &["invalid"])])), Some(Worse));
-    assert_eq!(job.run_for(60, &found([])), [Resolved]);
-}
-
-#[test]
 fn the_history_stays_within_its_size() {
     let letters = |number: u32| {
         String::from_iter(

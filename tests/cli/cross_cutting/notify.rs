@@ -376,20 +376,44 @@ async fn the_history_of_a_profile_survives_a_new_login() {
         webhook.check(program).1
     };
 
-    // Without a profile, the file has the name that it had in earlier versions.
-    let first = new_login().await;
-    let without_profile = program().env("WHIZBANG_DATABASE_URL", &first);
-    assert_eq!(webhook.check(without_profile).1, ["problem"]);
-    db.execute("DELETE FROM whizbang_operator.notifications")
-        .await;
-
-    assert_eq!(check_as("monitor", &first), [""; 0]);
+    assert_eq!(check_as("monitor", &new_login().await), ["problem"]);
     assert_eq!(check_as("monitor", &new_login().await), [""; 0]);
     assert_eq!(check_as("other", &new_login().await), ["problem"]);
 
     db.execute("DELETE FROM wh_dead_letters").await;
     webhook.pass_minutes(30);
     assert_eq!(check_as("monitor", &new_login().await), ["resolved"]);
+}
+
+#[suite::test]
+async fn a_migrated_history_keeps_its_problems_from_being_posted_again() {
+    let without_types = "jsonb_build_object('tracked', (
+        SELECT jsonb_object_agg(key, value || '{\"causes\": {}}') FROM jsonb_each(posted -> 'tracked')))";
+    let without_times = "jsonb_build_object('acknowledged', '[]'::jsonb, 'problems', (
+        SELECT jsonb_object_agg(key, jsonb_build_array(value #> '{peak,state}', value #> '{peak,count}'))
+        FROM jsonb_each(posted -> 'tracked')))";
+
+    for earlier_format in [without_types, without_times] {
+        let db = TestDatabase::new(Era::EPlus).await;
+        let webhook = Webhook::start();
+        let events = || webhook.check(Whizbang::new(&db)).1;
+        add_dead_letters(&db, 1).await;
+        assert_eq!(events(), ["problem"]);
+
+        db.execute(&format!(
+            "UPDATE whizbang_operator.notifications SET posted = {earlier_format};
+             DELETE FROM whizbang_operator._sqlx_migrations WHERE version = 27"
+        ))
+        .await;
+        let migrate = ["migrate", "run", "--reason", "r", "--yes"];
+        let migrate = Whizbang::new(&db).by_owner().args(migrate);
+        migrate.run().expect_status(0);
+        assert_eq!(events(), [""; 0], "{earlier_format}");
+
+        db.execute("DELETE FROM wh_dead_letters").await;
+        webhook.pass_minutes(30);
+        assert_eq!(events(), ["resolved"], "{earlier_format}");
+    }
 }
 
 #[suite::test]
