@@ -100,8 +100,7 @@ pub async fn follow_operation(context: &mut Context<'_>, operation: Uuid) -> Res
     }
 }
 
-/// Sends a command that changes nothing. Returns `None` if no runner gets to it, or if that is an
-/// earlier version, which refuses such commands.
+/// Sends a command that changes nothing. Returns `None` if no runner gets to it.
 async fn ask(context: &mut Context<'_>, invocation: &Invocation) -> Result<Option<RunnerReply>> {
     let submission = new_submission(context, invocation)?;
     let Some(id) = try_send(context, submission).await? else {
@@ -109,7 +108,6 @@ async fn ask(context: &mut Context<'_>, invocation: &Invocation) -> Result<Optio
     };
 
     match wait::for_reply(context, id, id, "probes").await {
-        Ok(reply) if reply::exit_status(&reply) == ExitStatus::Forbidden => Ok(None),
         Ok(reply) => Ok(Some(reply)),
         Err(error) if error.status() == ExitStatus::Unavailable => Ok(None),
         Err(error) => Err(error),

@@ -28,7 +28,7 @@ pub(super) fn presentation(context: &Context<'_>) -> ReplyPresentation {
     }
 }
 
-pub(super) fn exit_status(reply: &RunnerReply) -> ExitStatus {
+fn exit_status(reply: &RunnerReply) -> ExitStatus {
     ExitStatus::from_code(reply.exit_code.into())
 }
 

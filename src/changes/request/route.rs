@@ -17,20 +17,18 @@ pub async fn choose_route(context: &mut Context<'_>, invocation: &Invocation) ->
         Ok(false) | Err(_) => return Ok(()),
     }
 
-    let (runners, may_cancel) = context
+    let runners = context
         .store
-        .read(async |tx| {
-            let runners = requests::fetch_runner_summary(tx).await?;
-            Ok((runners, tx.capabilities().may_cancel_operations))
-        })
+        .read(async |tx| requests::fetch_runner_summary(tx).await)
         .await?;
     context.update_layout();
 
-    match invocation.command {
-        // These need no write privilege, and are recorded under the person's own role.
-        CommandId::OperationApprove | CommandId::OperationReject => return Ok(()),
-        CommandId::OperationCancel if may_cancel => return Ok(()),
-        _ => {}
+    // These need no write privilege, and are recorded under the person's own role.
+    if matches!(
+        invocation.command,
+        CommandId::OperationApprove | CommandId::OperationReject | CommandId::OperationCancel
+    ) {
+        return Ok(());
     }
 
     match find_unrequestable(invocation) {
@@ -39,9 +37,7 @@ pub async fn choose_route(context: &mut Context<'_>, invocation: &Invocation) ->
         None => {}
     }
 
-    // A request that is still waiting can be withdrawn without a runner.
-    let needs_runner = invocation.is_change() && invocation.command != CommandId::OperationCancel;
-    if needs_runner && runners.alive == 0 {
+    if invocation.is_change() && runners.alive == 0 {
         return Err(no_runner_error(&runners));
     }
 

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use super::finding::{DoctorFinding, DoctorStatus, recover_from_error};
 use super::{attempts, bloat, grants, health, publications, recovery, roles, visibility};
-use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::domain::diagnosis::{InstanceFacts, ServiceCircumstances};
 use crate::domain::tables::WorkTable;
@@ -19,7 +18,7 @@ use crate::store::service::health::doctor::{
 use crate::store::service::health::instances;
 use crate::store::service::messages::rerun::PURGE_MARKERS;
 use crate::store::service::partial_reads::{self, TablePart};
-use crate::store::service::schema::capabilities::{Capabilities, migration_hint};
+use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::schema::privileges::{self, ConfiguredSql};
 use crate::store::service::streams::{self, BlockedFilter};
 use crate::store::{ReadTx, Store};
@@ -237,32 +236,7 @@ async fn check_runner(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
             .with_remedy("start the runner. Until then, requesters can't make changes"),
         _ => DoctorFinding::ok("runner", text),
     };
-
-    let mut findings = vec![finding];
-    if runners.alive > 0 {
-        findings.extend(check_runner_versions(tx).await?);
-    }
-    Ok(findings)
-}
-
-/// A runner applies its own guards to a request, whatever the version of the requester.
-async fn check_runner_versions(tx: &mut ReadTx<'_>) -> Result<Option<DoctorFinding>> {
-    let warning = |text: String| DoctorFinding::warning("runner-version", text);
-
-    Ok(match requests::list_outdated_hosts(tx).await? {
-        Some(hosts) if hosts.is_empty() => None,
-        Some(hosts) => Some(
-            warning(format!(
-                "a runner on {} is older than 0.5.0, so it lacks guards against wrong refunds",
-                list_in_prose(&hosts)
-            ))
-            .with_remedy("upgrade whizbang there and in every job, and restart the runner"),
-        ),
-        None => Some(
-            warning("can't tell whether a runner is outdated".to_owned())
-                .with_remedy(migration_hint()),
-        ),
-    })
+    Ok(vec![finding])
 }
 
 fn era_finding(capabilities: &Capabilities) -> DoctorFinding {

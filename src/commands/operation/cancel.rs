@@ -7,7 +7,7 @@ use super::show::{fetch_open_operation, fetch_operation, inherit_reason, require
 use super::waves;
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk;
-use crate::changes::{OneStepChange, PromptPolicy, check_expected, print_follow_up, report};
+use crate::changes::{OneStepChange, PromptPolicy, print_follow_up, report};
 use crate::domain::change::ItemTally;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
@@ -16,7 +16,7 @@ use crate::invocation::suggest::command;
 use crate::sagas::repair::hold;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
-use crate::store::operator::bulk::{OperationProgress, require_no_effect};
+use crate::store::operator::bulk::require_no_effect;
 use crate::store::operator::runbooks;
 
 /// The number of times to retry after a lock timeout, while waiting for running chunks to commit.
@@ -61,8 +61,7 @@ impl OperationCancelArgs {
         inherit_reason(context, &mut self.change, &operation);
         let change = OneStepChange::for_operation(context, self.id, &operation, &self.change)?;
 
-        let is_abandoned = self.abandon_request(context, &operation).await?;
-        let result = change
+        change
             .prompt(PromptPolicy::Never)
             .run(
                 context,
@@ -88,29 +87,7 @@ impl OperationCancelArgs {
                     }
                 },
             )
-            .await;
-        result.map_err(|error| match error.status() {
-            ExitStatus::Unavailable if is_abandoned => {
-                error.hint("the operation stays open, but no other runner will continue it")
-            }
-            _ => error,
-        })
-    }
-
-    /// Keeps runners from taking over the operation, if this role can only cancel through one of
-    /// them. That is so before migration 18, and with grants that predate `cancel_operation`.
-    async fn abandon_request(
-        &self,
-        context: &mut Context<'_>,
-        operation: &OperationProgress,
-    ) -> Result<bool> {
-        // The runner may refuse to cancel a repair, which then has to go on.
-        if !context.is_requester() || self.change.dry_run || operation.is_repair() {
-            return Ok(false);
-        }
-
-        check_expected(operation.tally().matched(), self.change.expect)?;
-        context.store.abandon_request(self.id).await
+            .await
     }
 }
 

@@ -221,14 +221,10 @@ fn describe_change(
         Some(_) => ItemResult::Skipped,
         None => ItemResult::Pending,
     };
+    let warnings = preview.facts.iter().flat_map(|facts| &facts.warnings);
     let predicted = ItemOutcome {
         code: preview.refusal_code.clone(),
-        warnings: preview
-            .warnings
-            .iter()
-            .cloned()
-            .map(Warning::general)
-            .collect(),
+        warnings: warnings.cloned().map(Warning::general).collect(),
         ..ItemOutcome::new(&task.saga.saga_id, result, &preview.description)
     };
 

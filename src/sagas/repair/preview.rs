@@ -183,7 +183,6 @@ async fn preview_from_answers(
                     command!("migrate run")
                 ));
             }
-            preview.warnings.clone_from(&facts.warnings);
         }
         Err(RepairStop::Error(error)) => return Err(error),
         Err(RepairStop::Refused(refusal)) => {

@@ -25,8 +25,6 @@ queries! {
 
     CANCEL = ["SELECT whizbang_operator.cancel_request($request)"];
 
-    ABANDON = ["SELECT whizbang_operator.abandon_request($operation)"];
-
     // Points a request at the existing operation that it continues, unless it was withdrawn.
     LINK = ["
         UPDATE whizbang_operator.requests AS q SET operation_id = $operation
@@ -47,18 +45,6 @@ queries! {
             outcome = $reply
         WHERE q.request_id = $request AND q.runner_id = $runner AND q.state = 'running'
         RETURNING q.request_id"];
-
-    // Every poll does this, because the schema may be migrated while the runner is running.
-    RECORD_VERSION = ["
-        UPDATE whizbang_operator.runners AS r SET version = $version
-        WHERE r.runner_id = $runner AND r.version IS NULL"];
-
-    // The hosts of the live runners that are too old to record their version.
-    OUTDATED_HOSTS = ["
-        SELECT DISTINCT r.host FROM whizbang_operator.runners AS r
-        WHERE r.service = $service AND r.expected_until > now() AND r.version IS NULL
-          AND r.seen_at >= r.version_expected_from
-        ORDER BY r.host"];
 
     RETIRE = ["
         UPDATE whizbang_operator.runners AS r SET expected_until = now()
@@ -221,18 +207,6 @@ pub async fn fetch_runner_summary(tx: &mut ReadTx<'_>) -> Result<RunnerSummary> 
     Ok(runners.unwrap_or_default())
 }
 
-/// Lists the hosts of the live runners that are older than version 0.5.0. Returns `None` if the
-/// `whizbang_operator` schema is too old to tell.
-pub async fn list_outdated_hosts(tx: &mut ReadTx<'_>) -> Result<Option<Vec<String>>> {
-    if !tx.capabilities().has_repaired_messages {
-        return Ok(None);
-    }
-
-    let query = statement(OUTDATED_HOSTS).param("service", tx.service());
-    let hosts: Vec<(String,)> = tx.fetch_all("read the runners' versions", query).await?;
-    Ok(Some(hosts.into_iter().map(|(host,)| host).collect()))
-}
-
 pub async fn fetch_status(tx: &mut ReadTx<'_>, request: Uuid) -> Result<Option<RequestStatus>> {
     if !tx.capabilities().requests_readable {
         return Ok(None);
@@ -286,14 +260,6 @@ impl Store {
         Ok(rows == [(true,)])
     }
 
-    /// Keeps runners from starting or taking over this role's requests for an operation. Returns
-    /// whether there were any.
-    pub async fn abandon_request(&mut self, operation: Uuid) -> Result<bool> {
-        let abandon = statement(ABANDON).param("operation", operation);
-        let rows: Vec<(bool,)> = self.write_unaudited("stop the request", abandon).await?;
-        Ok(rows == [(true,)])
-    }
-
     /// Records that a request continues `operation`. Fails with conflict (exit code 6) if the
     /// request was withdrawn.
     pub async fn link_request(&mut self, request: Uuid, operation: Uuid) -> Result<()> {
@@ -336,18 +302,7 @@ impl Store {
             .param("running_requests", running_ids)
             .param("capacity", i32::try_from(capacity).unwrap_or_default())
             .param("problem", runner.problem.clone());
-
-        let write = async |tx: &mut ReadTx<'_>| {
-            let claimed = tx.fetch_all("poll for requests", poll).await?;
-            if tx.capabilities().has_repaired_messages {
-                let record = statement(RECORD_VERSION)
-                    .param("runner", runner.id)
-                    .param("version", env!("CARGO_PKG_VERSION"));
-                tx.enqueue("record the runner's version", record).await?;
-            }
-            Ok(claimed)
-        };
-        self.transact_unaudited("poll for requests", write).await
+        self.write_unaudited("poll for requests", poll).await
     }
 
     pub async fn finish_request(

@@ -76,8 +76,6 @@ pub struct Capabilities {
     pub has_probed_sagas: bool,
     /// The services that are marked as production, if a statement before the probe has read them.
     pub marked_services: Option<Vec<String>>,
-    /// This role may call `cancel_operation`, which needs no write privilege.
-    pub may_cancel_operations: bool,
     /// This role may record changes of its own.
     pub may_record_operations: bool,
     /// This role may read the operation records.

@@ -256,7 +256,6 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
         has_service_boundary: exists("all_items"),
         may_read_masked_items: may_use("masked_items"),
         hidden_services: hidden_services.collect(),
-        may_cancel_operations: may_use("cancel_operation()"),
         may_record_operations: find("operations")
             .is_some_and(|operations| operations.is_insertable),
         operations_readable: may_use("operations") && may_use("items"),

@@ -467,7 +467,8 @@ async fn a_finished_request_keeps_its_reply_and_its_requester() {
         &recorded::ELEVENTH,
     ] {
         let fixture = Fixture::open(recorded).await;
-        let requests_sql = "SELECT jsonb_agg(r) FROM whizbang_operator.requests AS r";
+        let requests_sql = "SELECT jsonb_agg(to_jsonb(r) - 'is_abandoned')
+                            FROM whizbang_operator.requests AS r";
         let before: Value = fixture.db.scalar(requests_sql).await;
         assert_eq!(before[0]["state"], "finished");
 

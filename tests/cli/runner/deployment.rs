@@ -92,23 +92,6 @@ async fn the_example_manifest_starts_a_production_runner() {
 }
 
 #[suite::test]
-async fn doctor_reports_a_runner_that_is_too_old_to_record_its_version() {
-    let team = Team::new().await;
-    let _runner = team.start_runner().await;
-    let doctor = || team.command(&team.requester, &["doctor", "--wide"]).run();
-    assert!(!doctor().stdout.contains("older than"));
-
-    team.db
-        .execute(
-            "INSERT INTO whizbang_operator.runners (runner_id, service, host, seen_at, expected_until)
-             VALUES (gen_random_uuid(), 'orders_svc', 'jobs-1', now(), now() + interval '1 hour')",
-        )
-        .await;
-
-    doctor().assert_stdout_contains("on jobs-1 is older than 0.5.0");
-}
-
-#[suite::test]
 async fn a_runner_survives_a_change_of_its_password() {
     let team = Team::new().await;
     let letters = team.insert_dead_letters(2).await;

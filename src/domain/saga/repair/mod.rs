@@ -324,11 +324,7 @@ pub struct RepairPreview {
     pub description: String,
     /// The code of the refusal, if the repair would be refused.
     pub refusal_code: Option<String>,
-    /// The warnings of `facts`, where a requester of an earlier version looks for them.
-    #[serde(default)]
-    pub warnings: Vec<String>,
-    /// What the repair would be decided on. A confirmation has none, and nor has the forecast of an
-    /// earlier version's runner.
+    /// What the repair would be decided on. A confirmation has none.
     #[serde(default)]
     pub facts: Option<RepairFacts>,
     /// The operation whose repair this one would only confirm.

@@ -2,8 +2,6 @@
 --
 -- A running request is orphaned if its runner has stopped, has been silent for 10 seconds, or is this one and no longer
 -- works on it. Running it again is safe, because its id is that of its operation.
---
--- A requester that can't call cancel_operation abandons the request and sends a cancellation, which needs no slot.
 WITH heartbeat AS (
     INSERT INTO whizbang_operator.runners (runner_id, service, host, environment, seen_at, expected_until, problem)
     SELECT $runner, $service, $host, $environment, now(), now() + make_interval(secs => $lifetime_seconds::int), $problem
@@ -19,10 +17,9 @@ WITH heartbeat AS (
     -- The requests that are waiting or orphaned. An orphan is ended instead of resumed after 10 starts, because it may
     -- be what kills the runners, or after 10 minutes, when nobody expects it to go on.
     SELECT q.request_id, q.database_role,
-           q.command #>> '{words,0}' = 'operation' AND q.command #>> '{words,1}' = 'cancel' AS is_cancellation,
            q.attempts >= 10 OR CASE q.state
                WHEN 'waiting' THEN q.expires_at < now()
-               ELSE q.is_abandoned OR (r.seen_at > now() - interval '10 minutes') IS NOT TRUE
+               ELSE (r.seen_at > now() - interval '10 minutes') IS NOT TRUE
            END AS must_end
     FROM whizbang_operator.requests AS q
     LEFT JOIN whizbang_operator.runners AS r ON r.runner_id = q.runner_id
@@ -31,7 +28,7 @@ WITH heartbeat AS (
     FOR NO KEY UPDATE OF q SKIP LOCKED
 ), ended AS (
     UPDATE whizbang_operator.requests AS q
-    SET state = CASE WHEN q.is_abandoned THEN 'cancelled' ELSE 'expired' END, command = NULL
+    SET state = 'expired', command = NULL
     WHERE q.request_id IN (SELECT a.request_id FROM available AS a WHERE a.must_end)
 ), queued AS (
     -- How many of this runner's slots the requester's role would have with this request. A role gets at most 4, so that
@@ -42,12 +39,9 @@ WITH heartbeat AS (
                WHERE q.request_id = ANY ($running_requests) AND q.database_role = a.database_role
            ) AS slots_of_role
     FROM available AS a
-    WHERE NOT a.must_end AND a.is_cancellation IS NOT TRUE
+    WHERE NOT a.must_end
 ), claimed AS (
-    (SELECT q.request_id FROM queued AS q WHERE q.slots_of_role <= 4 ORDER BY q.request_id LIMIT $capacity::int)
-    UNION ALL
-    -- A runner that has a problem takes nothing.
-    SELECT a.request_id FROM available AS a WHERE a.is_cancellation AND NOT a.must_end AND $problem IS NULL
+    SELECT q.request_id FROM queued AS q WHERE q.slots_of_role <= 4 ORDER BY q.request_id LIMIT $capacity::int
 )
 UPDATE whizbang_operator.requests AS q
 SET state = 'running', runner_id = $runner, runner_role = session_user, attempts = q.attempts + 1

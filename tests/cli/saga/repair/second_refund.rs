@@ -137,16 +137,15 @@ async fn a_message_that_becomes_ready_during_the_repair_stops_it() {
 #[suite::test]
 async fn the_migration_records_what_earlier_compensations_have_held() {
     let (db, id) = database_with_checkout("PAID").await;
-    db.execute(
-        "ALTER TABLE whizbang_operator.repairs DROP message_ids;
-         DROP INDEX whizbang_operator.repairs_saga_id_idx;
-         ALTER TABLE whizbang_operator.runners DROP version, DROP version_expected_from;
-         DELETE FROM whizbang_operator._sqlx_migrations WHERE version = 20",
-    )
-    .await;
     let letter = refund(DeadLetter::outbox_in_era_e(), &id);
     let letter = db.insert(letter).await.to_string();
     compensate(&db, &path_config(), &id, &[]).expect_status(0);
+    db.execute(
+        "ALTER TABLE whizbang_operator.repairs DROP message_ids;
+         DROP INDEX whizbang_operator.repairs_saga_id_idx;
+         DELETE FROM whizbang_operator._sqlx_migrations WHERE version = 20",
+    )
+    .await;
 
     let migrate = ["migrate", "run", "--reason", "r", "--yes"];
     let migrate = Whizbang::new(&db).by_owner().args(migrate);

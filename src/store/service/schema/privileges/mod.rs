@@ -333,7 +333,6 @@ impl RequiredPrivileges {
                 "submit_request",
                 "cancel_request",
                 "cancel_operation",
-                "abandon_request",
                 "needs_approval",
             ],
         );

@@ -43,8 +43,7 @@ queries! {
         ORDER BY role"];
 }
 
-const NAMES: [&str; 25] = [
-    "abandon_request",
+const NAMES: [&str; 24] = [
     "adopt_environment_of_runners",
     "append_audit",
     "append_audit_of_chunk",
