@@ -59,6 +59,7 @@ pub mod testing {
     pub use crate::settings::{ConnectionArgs, VARIABLES, resolve};
     pub use crate::store::operator::bulk::Attribution;
     pub use crate::store::postgres::sql_text::replace_parameters;
+    pub use crate::store::service::schema::audit_log::AuditSchema;
     pub use crate::store::service::schema::capabilities::Capabilities;
     pub use crate::store::service::schema::whizbang_schema;
     pub use crate::store::{AuditedTx, OperationSpec, Query, ReadTx, Store, StoreTimeouts};

@@ -14,6 +14,7 @@ use crate::domain::check::CheckState;
 use crate::error::Result;
 use crate::store::operator::checks::{self, Acknowledgement};
 use crate::store::service::partial_reads::{self, TablePart};
+use crate::store::service::schema::audit_log::AuditSchema;
 use crate::store::{ReadTx, Store};
 
 /// One run of the checks on one service.
@@ -21,6 +22,7 @@ pub struct CheckRound {
     pub service: String,
     /// The other services whose dead letters are in the same table.
     pub shares_dead_letters_with: Vec<String>,
+    pub audit_schema: AuditSchema,
     /// The server's time when the round began.
     pub now: Instant,
     pub cache: ServiceCache,
@@ -84,6 +86,7 @@ impl CheckRound {
         let mut round = Self {
             service: tx.capabilities().service.clone(),
             shares_dead_letters_with: tx.capabilities().shares_dead_letters_with.clone(),
+            audit_schema: tx.capabilities().audit_schema,
             now: tx.now(),
             cache: ServiceCache::new(options.clone()),
             results: Vec::new(),

@@ -22,6 +22,7 @@ use crate::session::context::Context;
 use crate::store::service::dead_letters::totals::DeadLetterVitals;
 use crate::store::service::health::table_locks::TableLock;
 use crate::store::service::partial_reads::TablePart;
+use crate::store::service::schema::audit_log::AuditSchema;
 use crate::store::service::streams::{BlockedLaneHead, BlockedLanes};
 use crate::store::service::work_rows::overview::{self, WorkCounts, WorkCountsByTable};
 use crate::store::{DecodedRow, ReadTx, Store};
@@ -40,6 +41,7 @@ pub struct ServiceVitals {
     pub dead_letters: Option<DeadLetterVitals>,
     /// The other services whose dead letters those totals include.
     pub shares_dead_letters_with: Vec<String>,
+    pub audit_schema: AuditSchema,
     pub invariant_gaps: InvariantGaps,
     pub busy_cause: Option<BusyCause>,
     /// The topics for which only some rows were searched, without a result.
@@ -133,6 +135,7 @@ impl ServiceVitals {
         let mut vitals = Self {
             service: round.service,
             shares_dead_letters_with: round.shares_dead_letters_with,
+            audit_schema: round.audit_schema,
             now: round.now,
             check_results: round.results,
             postponed_sagas: round.cache.postponed_sagas(),

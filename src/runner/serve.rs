@@ -46,7 +46,7 @@ impl Runner {
         let service = context
             .store
             .read(async |tx| {
-                tx.capabilities().require_lifecycle()?;
+                tx.capabilities().require_audit_log()?;
                 Ok(tx.capabilities().service.clone())
             })
             .await?;

@@ -86,7 +86,7 @@ impl RepairRecords {
         definition: &SagaDefinition,
         sagas: &[&Saga],
     ) -> Result<Self> {
-        if !tx.capabilities().has_repairs || tx.capabilities().is_audit_log_hidden() {
+        if !tx.capabilities().operations_readable {
             return Ok(Self::default());
         }
 

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use sqlx::{AssertSqlSafe, Executor, SqlSafeStr};
 use uuid::Uuid;
-use whizbang::testing::{Capabilities, Query, replace_parameters};
+use whizbang::testing::{AuditSchema, Capabilities, Query, replace_parameters};
 
 use crate::approvals::open_store;
 use crate::catalog::find_files;
@@ -106,7 +106,7 @@ async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'stat
     available.extend(["outbox_queue", "projection_queue", "inbox_states"].map(str::to_owned));
     let schema = probe_capabilities(db).await;
     let unmigrated = Capabilities {
-        has_operator_schema: false,
+        audit_schema: AuditSchema::Missing,
         ..schema.clone()
     };
     let mut connection = db.connect().await;

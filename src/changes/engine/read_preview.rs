@@ -153,7 +153,7 @@ impl<'a> ChangeRun<'a> {
         let read = async |tx: &mut ReadTx<'_>| {
             if will_ask {
                 // Otherwise the operator would learn of this only after confirming.
-                tx.capabilities().require_operator_schema()?;
+                tx.capabilities().require_audit_log_for(self.action())?;
             }
 
             let mut canary = Vec::new();

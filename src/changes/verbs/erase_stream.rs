@@ -36,7 +36,7 @@ impl Verb for EraseStreamVerb {
         tx: &mut ReadTx<'_>,
         batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<StreamLeftovers>>> {
-        tx.capabilities().require_erasure()?;
+        tx.capabilities().require_audit_log()?;
         let purged_streams = erasure::count_leftovers(tx, Some(batch.ids)).await?;
 
         let planned = batch.ids.iter().map(|&stream| {

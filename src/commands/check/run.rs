@@ -238,6 +238,10 @@ impl CheckArgs {
         let rounds = run::run_checks(&mut context.store, &options, checks, overrides).await?;
         context.update_layout();
 
+        // This is no check, or an upgrade of whizbang would page somebody.
+        if let Some(warning) = rounds.iter().find_map(|it| it.audit_schema.warning()) {
+            context.console.warn(&warning);
+        }
         Ok(rounds.into_iter().flat_map(|round| round.results).collect())
     }
 }

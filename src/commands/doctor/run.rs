@@ -16,7 +16,7 @@ use crate::session::context::Context;
 use crate::settings::{ConfigRisk, list_risks};
 use crate::store::LOCK_TIMEOUT_HINT;
 use crate::store::operator::{audit, migrate};
-use crate::store::service::schema::capabilities::migration_hint;
+use crate::store::service::schema::audit_log::migration_hint;
 
 #[derive(Args, Clone, Debug)]
 pub struct DoctorArgs {}

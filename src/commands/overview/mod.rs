@@ -68,6 +68,9 @@ impl OverviewArgs {
         for note in &notes {
             context.console.note(&as_sentence(note));
         }
+        if let Some(warning) = services.iter().find_map(|it| it.audit_schema.warning()) {
+            context.console.warn(&warning);
+        }
         Ok(ServiceVitals::exit_status(&services))
     }
 }

@@ -8,7 +8,6 @@ use clap::Subcommand;
 
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
-use crate::invocation::suggest::command;
 use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
@@ -31,23 +30,6 @@ impl PolicyCommand {
             Self::ResetProduction(reset) => reset.run(context).await,
         }
     }
-}
-
-/// Only the current schema enforces what the rules are said to cover.
-async fn warn_if_rules_are_narrower(context: &mut Context<'_>) -> Result<()> {
-    if context
-        .load_session_facts()
-        .await?
-        .marked_services
-        .is_none()
-    {
-        context.console.warn(&format!(
-            "until the owner runs {}, `any` covers no refunds, and `replay` and `compensate` \
-             cover only their own commands",
-            command!("migrate run")
-        ));
-    }
-    Ok(())
 }
 
 /// Rewrites a permission error to say that only the owner may do this, since no grant would help.

@@ -82,8 +82,6 @@ impl PolicySetArgs {
             );
         }
 
-        super::warn_if_rules_are_narrower(context).await?;
-
         let environment = environment_name(&self.environment);
         if self.action == RuleAction::Any && self.over == Some(0) {
             context.console.warn(

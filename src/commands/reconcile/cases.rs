@@ -362,9 +362,9 @@ async fn find_pending_decision(
     definition: &SagaDefinition,
     saga_id: &str,
 ) -> Result<Option<String>> {
-    // An older schema has no plans of repairs, and the proposals are still worth showing.
-    let has_repairs = async |tx: &mut ReadTx<'_>| Ok(tx.capabilities().has_repairs);
-    if !context.store.read(has_repairs).await? {
+    // Without an audit log there are no plans, and the proposals are still worth showing.
+    let has_audit_log = async |tx: &mut ReadTx<'_>| Ok(tx.capabilities().has_audit_log());
+    if !context.store.read(has_audit_log).await? {
         return Ok(None);
     }
 

@@ -178,21 +178,13 @@ impl RunbookRun<'_> {
         outcomes: &[ItemOutcome],
         run: &JobRun,
     ) -> Result<()> {
-        let is_watched = run.expected_every.is_some() && !self.dry_run;
-        let problem = match spec {
-            Some(spec) if context.store.end_run(spec, outcomes, run).await? => None,
-            Some(_) => Some(format!(
-                "{} says which migration or grant is missing",
-                command!("doctor")
-            )),
-            None if is_watched => {
-                let recorded = context.store.record_reading_run(run).await;
-                recorded.err().map(|error| error.message_with_causes())
-            }
-            None => None,
-        };
+        if let Some(spec) = spec {
+            return context.store.end_run(spec, outcomes, run).await;
+        }
 
-        if let Some(problem) = problem.filter(|_| is_watched) {
+        let is_watched = run.expected_every.is_some() && !self.dry_run;
+        if is_watched && let Err(error) = context.store.record_reading_run(run).await {
+            let problem = error.message_with_causes();
             let warning = format!("nobody will notice if this job stops: {problem}");
             context.console.warn(&warning);
         }

@@ -28,16 +28,6 @@ pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
 
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
     tx.capabilities().forbid_hidden_audit_log()?;
-    let mut reading = verify_tail(tx).await?;
-
-    // This doesn't change the state, or an upgrade of whizbang would page somebody.
-    if !tx.capabilities().has_service_boundary {
-        reading.message += ". A security migration is pending, which `migrate run` applies";
-    }
-    Ok(reading)
-}
-
-async fn verify_tail(tx: &mut ReadTx<'_>) -> Result<CheckReading> {
     let Some((head, records)) = audit::fetch_tail(tx, TAIL_LENGTH).await? else {
         return Ok(broken_reading(
             "the head of the audit chain is missing".to_owned(),

@@ -57,7 +57,7 @@ const MAX_AGE: Duration = Duration::from_secs(90_000);
 const MAX_NAMED_LOSSES: usize = 3;
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
-    tx.capabilities().require_findings()?;
+    tx.capabilities().require_audit_log()?;
     tx.capabilities().forbid_hidden_audit_log()?;
     // `stuck-sagas` counts the overdue sagas.
     let mut last_checks = findings::fetch_last_checks(tx).await?;

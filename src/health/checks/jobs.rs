@@ -5,7 +5,7 @@ use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::invocation::suggest::{command, quote};
 use crate::store::ReadTx;
-use crate::store::operator::jobs;
+use crate::store::operator::{checks, jobs};
 
 pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: CheckName::Jobs,
@@ -23,7 +23,7 @@ const COMMAND: &str = "audit list --action runbook";
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     if cache.options.requested_by_name {
-        jobs::require_tracking(tx)?;
+        checks::require_readable_audit_log(tx)?;
     }
     let watched = jobs::list_watched(tx).await?;
     if watched.is_empty() && !cache.options.requested_by_name {

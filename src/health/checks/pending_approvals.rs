@@ -91,7 +91,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 /// Reads the sagas only if something waits, which is rare.
 async fn count_approvals(tx: &mut ReadTx<'_>, cache: &ServiceCache) -> Result<ApprovalCounts> {
     let approvals = checks::count_approvals(tx, Vec::new()).await?;
-    if approvals.waiting == 0 || !tx.capabilities().has_repairs {
+    if approvals.waiting == 0 {
         return Ok(approvals);
     }
 

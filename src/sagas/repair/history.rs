@@ -65,7 +65,7 @@ impl RepairHistory {
     ) -> Result<Self> {
         let requester = context.requester_role().map(str::to_owned);
         let read = async |tx: &mut ReadTx<'_>| {
-            tx.capabilities().require_repairs()?;
+            tx.capabilities().require_audit_log()?;
             let ids = [saga_id.to_owned()];
 
             let rows = repairs::list_open_operations(

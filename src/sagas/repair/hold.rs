@@ -25,7 +25,7 @@ use crate::domain::change::ChangeAction;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::postponement::{Postponement, PostponementKind};
 use crate::domain::saga::repair::SagaRepair;
-use crate::domain::saga::{Saga, SagaDefinition, SagaMessageMatch};
+use crate::domain::saga::{Saga, SagaDefinition};
 use crate::domain::stop::Releaser;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -50,8 +50,6 @@ pub struct PendingSagaMessages {
     pub(super) types: BTreeSet<String>,
     /// The ids of all the saga's messages, including those that are parked, held or given up.
     pub(super) all_message_ids: Vec<Uuid>,
-    /// Whether only a record would connect them with the saga, and the schema is too old for one.
-    pub(super) lacks_record: bool,
     row_ids: Vec<Uuid>,
     dead_letter_ids: Vec<Uuid>,
     /// Rows that are parked indefinitely. They are left as they are, because someone chose that,
@@ -167,9 +165,6 @@ async fn read_pending(
         pending.types.insert(short_type(content));
     }
 
-    pending.lacks_record = !tx.capabilities().has_repaired_messages
-        && *queries != SagaMessageMatch::Stream
-        && !pending.all_message_ids.is_empty();
     pending.can_be_promoted = tx.capabilities().has_dead_letters();
 
     Ok(pending)

@@ -36,6 +36,7 @@ use self::result::AttemptResult;
 pub use self::task::{RepairInitiator, RepairTask};
 use super::probe::Prober;
 use crate::changes::consent::approver;
+use crate::domain::change::ChangeAction;
 use crate::domain::change::ItemOutcome;
 use crate::domain::saga::repair::{RepairKey, RepairState};
 use crate::error::{ExitStatus, Result};
@@ -85,7 +86,8 @@ pub async fn run(
     let (service, is_stored) = context
         .store
         .read(async |tx| {
-            tx.capabilities().require_repairs()?;
+            tx.capabilities()
+                .require_audit_log_for(ChangeAction::Compensate)?;
             let standing = bulk::fetch_standing(tx, id).await?;
             Ok((tx.capabilities().service.clone(), standing.is_some()))
         })

@@ -22,7 +22,6 @@ use crate::domain::saga::repair::{
 };
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
-use crate::invocation::suggest::command;
 use crate::sagas::activity;
 use crate::sagas::probe::Prober;
 use crate::sagas::quiet::{SERVICE_IS_DOWN, find_working_since};
@@ -175,13 +174,6 @@ async fn preview_from_answers(
                 && find_working_since(context).await?.is_none()
             {
                 facts.warnings.push(as_sentence(SERVICE_IS_DOWN));
-            }
-            if holds.lacks_record {
-                facts.warnings.push(format!(
-                    "Someone whose configuration lacks this saga could release its messages, unless \
-                     you run {} first.",
-                    command!("migrate run")
-                ));
             }
         }
         Err(RepairStop::Error(error)) => return Err(error),

@@ -108,7 +108,7 @@ pub struct ApprovalRule {
 }
 
 pub async fn list_rules(tx: &mut ReadTx<'_>) -> Result<Vec<ApprovalRule>> {
-    tx.capabilities().require_approvals()?;
+    tx.capabilities().require_audit_log()?;
     tx.fetch_all("read the policy", statement(LIST_RULES)).await
 }
 
@@ -118,7 +118,7 @@ pub async fn find_limit(
     action: ChangeAction,
     environments: &[String],
 ) -> Result<Option<i64>> {
-    if !tx.capabilities().has_approvals {
+    if !tx.capabilities().has_audit_log() {
         return Ok(None);
     }
 
@@ -152,15 +152,12 @@ pub async fn is_required_for_repair(
     hold_count: usize,
 ) -> Result<bool> {
     let mut effects = Vec::from(actions.map(|action| (action, 1)));
-    // An older schema decides about each hold separately.
-    if tx.capabilities().has_operation_lifecycle {
-        let holds = [
-            ChangeAction::Promote,
-            ChangeAction::Park,
-            ChangeAction::Hold,
-        ];
-        effects.extend(holds.map(|hold| (hold, hold_count as u64)));
-    }
+    let holds = [
+        ChangeAction::Promote,
+        ChangeAction::Park,
+        ChangeAction::Hold,
+    ];
+    effects.extend(holds.map(|hold| (hold, hold_count as u64)));
     covers_any(tx, &effects, environments).await
 }
 
@@ -170,7 +167,7 @@ async fn covers_any(
     effects: &[(ChangeAction, u64)],
     environments: &[String],
 ) -> Result<bool> {
-    tx.capabilities().require_approvals()?;
+    tx.capabilities().require_audit_log()?;
     let query = statement(NEEDS_APPROVAL)
         .param("actions", column(effects, |(action, _)| action.name()))
         .param(

@@ -173,7 +173,7 @@ pub async fn list(
     after: Option<(Instant, Uuid)>,
     limit: i64,
 ) -> Result<Vec<AuditedOperation>> {
-    tx.capabilities().require_operator_schema()?;
+    tx.capabilities().require_audit_log()?;
 
     let query = statement(LIST)
         .param("after_time", after.map(|(time, _)| time))
@@ -334,7 +334,7 @@ pub async fn fetch_records(
     since: Option<&TimeBound>,
     limit: i64,
 ) -> Result<Vec<AuditRecord>> {
-    tx.capabilities().require_operator_schema()?;
+    tx.capabilities().require_audit_log()?;
     let since = since.map(|bound| bound.resolve(tx.now()));
     let records = statement(RECORDS)
         .param("after_record", after)
@@ -356,7 +356,7 @@ pub struct ChainHead {
 
 /// Fetches the head of the chain. Returns `None` if its row was deleted.
 pub async fn fetch_head(tx: &mut ReadTx<'_>) -> Result<Option<ChainHead>> {
-    tx.capabilities().require_approvals()?;
+    tx.capabilities().require_audit_log()?;
     tx.fetch_optional("read the head of the audit log", statement(HEAD))
         .await
 }
@@ -398,7 +398,7 @@ pub async fn fetch_tail(
 ) -> Result<Option<(ChainHead, Vec<AuditRecord>)>> {
     const ERROR_CONTEXT: &str = "read the end of the audit log";
 
-    tx.capabilities().require_approvals()?;
+    tx.capabilities().require_audit_log()?;
     let [head, records] = tx
         .batch(ERROR_CONTEXT, head_and_tail_queries(count))
         .await?;
@@ -444,7 +444,7 @@ fn tail_mismatch_query(count: i32) -> Statement {
 /// The queries of [`fetch_tail`] and [`find_mismatch_in_tail`]. Prefetch them last, because they
 /// limit later statements to half a second.
 pub fn chain_end_queries(tx: &ReadTx<'_>, count: i32) -> Vec<Statement> {
-    if !tx.capabilities().has_approvals {
+    if !tx.capabilities().has_audit_log() {
         return Vec::new();
     }
 

@@ -213,7 +213,7 @@ impl Store {
         let mut tx = AuditedTx::new(read, spec, mode);
         tx.trust = trust;
         require_service(tx.capabilities(), schema.as_deref())?;
-        tx.capabilities().require_approvals()?;
+        tx.capabilities().require_audit_log_for(spec.action)?;
 
         let value = work(&mut tx).await?;
         tx.flush("finish the change").await?;

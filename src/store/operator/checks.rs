@@ -100,18 +100,13 @@ pub async fn count_approvals(
     outdated_plans: Vec<Uuid>,
 ) -> Result<ApprovalCounts> {
     require_readable_audit_log(tx)?;
-    tx.capabilities().require_approvals()?;
     let query = approvals_query(tx, outdated_plans);
     fetch_single_row(tx, "look for approvals", query).await
 }
 
 /// The query of [`count_approvals`], for prefetching.
 pub fn approvals_query(tx: &ReadTx<'_>, outdated_plans: Vec<Uuid>) -> Statement {
-    if tx.capabilities().has_approvals && tx.capabilities().operations_readable {
-        service_query(tx, APPROVALS).param("outdated_plans", outdated_plans)
-    } else {
-        statement(NOTHING)
-    }
+    service_query(tx, APPROVALS).param("outdated_plans", outdated_plans)
 }
 
 /// An unfinished bulk operation that no process is working on.
@@ -133,11 +128,7 @@ pub async fn list_interrupted(tx: &mut ReadTx<'_>) -> Result<Vec<InterruptedOper
 
 /// The query of [`list_interrupted`], for prefetching.
 pub fn interrupted_query(tx: &ReadTx<'_>) -> Statement {
-    if tx.capabilities().has_approvals {
-        service_query(tx, INTERRUPTED)
-    } else {
-        statement(NOTHING)
-    }
+    service_query(tx, INTERRUPTED)
 }
 
 /// Lists the plans that could have been applied for longer than [`OLD_PLAN_AGE`].
@@ -150,11 +141,7 @@ pub async fn list_old_plans(tx: &mut ReadTx<'_>) -> Result<Vec<Uuid>> {
 
 /// The query of [`list_old_plans`], for prefetching.
 pub fn old_plans_query(tx: &ReadTx<'_>) -> Statement {
-    if tx.capabilities().has_approvals && tx.capabilities().operations_readable {
-        service_query(tx, OLD_PLANS).param("min_age_seconds", OLD_PLAN_AGE.as_secs().cast_signed())
-    } else {
-        statement(NOTHING)
-    }
+    service_query(tx, OLD_PLANS).param("min_age_seconds", OLD_PLAN_AGE.as_secs().cast_signed())
 }
 
 /// Binds the service to `sql`. Returns an empty statement if this role may not read the audit log.
@@ -208,7 +195,7 @@ pub fn acknowledgements_query(tx: &ReadTx<'_>) -> Statement {
     service_query(tx, ACKNOWLEDGED)
 }
 
-fn require_readable_audit_log(tx: &ReadTx<'_>) -> Result<()> {
-    tx.capabilities().require_operator_schema()?;
+pub fn require_readable_audit_log(tx: &ReadTx<'_>) -> Result<()> {
+    tx.capabilities().require_audit_log()?;
     tx.capabilities().forbid_hidden_audit_log()
 }

@@ -155,7 +155,7 @@ async fn record(
     service: &str,
     check: &InvariantCheck<'_>,
 ) -> Result<Vec<RecordedFinding>> {
-    tx.capabilities().require_findings()?;
+    tx.capabilities().require_audit_log()?;
     let InvariantCheck {
         invariant,
         violations,
@@ -290,7 +290,7 @@ pub async fn list(
     after: Option<(Instant, Uuid)>,
     limit: i64,
 ) -> Result<Vec<InvariantFinding>> {
-    tx.capabilities().require_findings()?;
+    tx.capabilities().require_audit_log()?;
     let query = statement(LIST)
         .param("after_time", after.map(|(time, _)| time))
         .param("after_id", after.map(|(_, id)| id))
@@ -321,7 +321,7 @@ pub async fn look_up(
     ids: &[Uuid],
     keys: &[String],
 ) -> Result<Vec<InvariantFinding>> {
-    tx.capabilities().require_findings()?;
+    tx.capabilities().require_audit_log()?;
     let query = statement(LOOK_UP)
         .param("services", non_empty(services.to_vec()))
         .param("ids", ids.to_vec())
@@ -352,7 +352,7 @@ pub async fn fetch_for_saga(
     saga: &str,
     saga_id: &str,
 ) -> Result<(Vec<InvariantFinding>, Vec<FindingChange>)> {
-    if !tx.capabilities().has_findings {
+    if !tx.capabilities().has_audit_log() {
         return Ok((Vec::new(), Vec::new()));
     }
 
@@ -389,7 +389,7 @@ pub struct LastCheck {
 pub async fn fetch_last_checks(tx: &mut ReadTx<'_>) -> Result<Vec<LastCheck>> {
     const ERROR_CONTEXT: &str = "read the last checks";
 
-    if !tx.capabilities().has_findings {
+    if !tx.capabilities().has_audit_log() {
         return Ok(Vec::new());
     }
     let [checks] = tx.batch(ERROR_CONTEXT, [last_checks_query(tx)]).await?;
@@ -398,7 +398,7 @@ pub async fn fetch_last_checks(tx: &mut ReadTx<'_>) -> Result<Vec<LastCheck>> {
 
 /// The query of [`fetch_last_checks`], for prefetching.
 pub fn last_checks_query(tx: &ReadTx<'_>) -> Statement {
-    if !tx.capabilities().has_findings {
+    if !tx.capabilities().has_audit_log() {
         return statement(NOTHING);
     }
     statement(LAST_CHECKS).param("service", tx.service())

@@ -12,8 +12,7 @@ use super::operations;
 use crate::base::instant::Instant;
 use crate::domain::change::ItemOutcome;
 use crate::domain::job::{JobRun, WatchedJob};
-use crate::error::{Error, Result};
-use crate::invocation::suggest::command;
+use crate::error::Result;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
@@ -41,29 +40,18 @@ const RECORDING_RUN: &str = "record the run";
 impl Store {
     /// Commits the operation of a run as running.
     pub async fn begin_run(&mut self, spec: &OperationSpec) -> Result<()> {
-        let begin = async |tx: &mut AuditedTx<'_>| {
-            operations::start(tx, spec).await?;
-            if tx.capabilities().may_track_jobs {
-                return Ok(());
-            }
-            operations::append_audit(tx).await
-        };
+        let begin = async |tx: &mut AuditedTx<'_>| operations::start(tx, spec).await;
         Ok(self.transact(spec, CommitMode::Apply, begin).await?)
     }
 
-    /// Ends the operation from [`begin_run`](Self::begin_run). Returns whether the schema can watch
-    /// jobs.
+    /// Ends the operation from [`begin_run`](Self::begin_run).
     pub async fn end_run(
         &mut self,
         spec: &OperationSpec,
         outcomes: &[ItemOutcome],
         run: &JobRun,
-    ) -> Result<bool> {
+    ) -> Result<()> {
         let end = async |tx: &mut AuditedTx<'_>| {
-            if !tx.capabilities().may_track_jobs {
-                return operations::end(tx, outcomes).await.map(|()| false);
-            }
-
             operations::settle_by_outcomes(tx, outcomes).await?;
             tx.has_audit_record = true;
             let finish = finish_query(
@@ -72,7 +60,7 @@ impl Store {
                 run,
             );
             match tx.execute(RECORDING_RUN, finish).await {
-                Ok(_) => Ok(true),
+                Ok(_) => Ok(()),
                 Err(error) => Err(operations::to_audit_error(tx, error)),
             }
         };
@@ -82,7 +70,7 @@ impl Store {
     /// Records the run of a job that only reads. A read-only role can do this too.
     pub async fn record_reading_run(&mut self, run: &JobRun) -> Result<()> {
         let find_service = async |tx: &mut ReadTx<'_>| {
-            require_tracking(tx)?;
+            super::checks::require_readable_audit_log(tx)?;
             Ok(tx.capabilities().service.clone())
         };
         let finish = finish_query(self.read(find_service).await?, None, run);
@@ -90,17 +78,6 @@ impl Store {
             .await
             .map(drop)
     }
-}
-
-/// Fails unless the schema and this role's grants let it watch jobs.
-pub fn require_tracking(tx: &ReadTx<'_>) -> Result<()> {
-    if tx.capabilities().may_track_jobs {
-        return Ok(());
-    }
-    Err(
-        Error::schema("watching jobs needs a migration or a grant that is missing")
-            .hint(format!("run {} to see which", command!("doctor"))),
-    )
 }
 
 fn finish_query(service: String, operation: Option<Uuid>, run: &JobRun) -> Statement {
@@ -144,7 +121,7 @@ pub async fn list_watched(tx: &mut ReadTx<'_>) -> Result<Vec<WatchedJob>> {
 
 /// The query of [`list_watched`], for prefetching.
 pub fn watched_query(tx: &ReadTx<'_>) -> Statement {
-    if tx.capabilities().may_track_jobs {
+    if tx.capabilities().operations_readable {
         statement(WATCHED).param("service", tx.service())
     } else {
         statement(NOTHING)

@@ -155,7 +155,7 @@ impl Store {
             let query = statement(IS_RECORDED)
                 .param("operation", operation)
                 .param("began", began);
-            let is_recorded = tx.capabilities().has_operator_schema
+            let is_recorded = tx.capabilities().has_operator_schema()
                 && tx.fetch_one::<(bool,)>(ERROR_CONTEXT, query).await?.0;
 
             Ok(match is_recorded {

@@ -10,10 +10,9 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use crate::domain::alert::AlertHistory;
-use crate::error::{ExitStatus, Result};
+use crate::error::Result;
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::schema::capabilities::older_schema_error;
 
 queries! {
     SAVE = ["SELECT whizbang_operator.notification_state($job, $new_state)"];
@@ -68,13 +67,9 @@ impl Store {
     }
 
     async fn write_notification_state(&mut self, query: Statement) -> Result<Option<Value>> {
-        match self
+        let mut rows = self
             .write_unaudited("store the notification state", query)
-            .await
-        {
-            Ok(mut rows) => Ok(rows.pop().map(|(Json(state),)| state)),
-            Err(error) if error.status() == ExitStatus::Schema => Err(older_schema_error()),
-            Err(error) => Err(error),
-        }
+            .await?;
+        Ok(rows.pop().map(|(Json(state),)| state))
     }
 }

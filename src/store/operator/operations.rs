@@ -290,11 +290,6 @@ pub async fn record_done(
     Ok(())
 }
 
-/// Ends an operation that was committed as running, with its audit record.
-pub(in crate::store) async fn end(tx: &mut AuditedTx<'_>, outcomes: &[ItemOutcome]) -> Result<()> {
-    settle_by_outcomes(tx, outcomes).await?;
-    append_audit(tx).await
-}
 
 /// Settles an operation, as failed if any of its items has.
 pub(super) async fn settle_by_outcomes(

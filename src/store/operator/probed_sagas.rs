@@ -34,7 +34,7 @@ pub async fn fetch(
     saga: &str,
     ids: Option<Vec<String>>,
 ) -> Result<BTreeMap<String, ProbedSaga>> {
-    if !tx.capabilities().has_probed_sagas || tx.capabilities().is_audit_log_hidden() {
+    if !tx.capabilities().operations_readable {
         return Ok(BTreeMap::new());
     }
 
@@ -58,7 +58,7 @@ impl Store {
         probed: &[(String, ProbedSaga)],
     ) -> Result<()> {
         let record = async |tx: &mut ReadTx<'_>| {
-            if !tx.capabilities().has_probed_sagas {
+            if !tx.capabilities().has_audit_log() {
                 return Ok(());
             }
 

@@ -55,7 +55,7 @@ pub struct QuietSaga {
 
 /// Lists those of the sagas that were quiet at the last look, the longest quiet first.
 pub async fn fetch(tx: &mut ReadTx<'_>, saga: &str, ids: Vec<String>) -> Result<Vec<QuietSaga>> {
-    tx.capabilities().require_quiet_sagas()?;
+    tx.capabilities().require_audit_log()?;
     let query = statement(FETCH)
         .param("service", tx.service())
         .param("saga", saga.to_owned())
@@ -80,7 +80,7 @@ impl Store {
     /// Records that no saga of this kind is quiet.
     pub async fn forget_sightings(&mut self, service: &str, saga: &str) -> Result<()> {
         let forget = async |tx: &mut ReadTx<'_>| {
-            tx.capabilities().require_quiet_sagas()?;
+            tx.capabilities().require_audit_log()?;
             let query = statement(FORGET)
                 .param("service", service.to_owned())
                 .param("saga", saga.to_owned());
@@ -99,7 +99,7 @@ impl Store {
         sightings: &[SagaSighting],
     ) -> Result<()> {
         let record = async |tx: &mut ReadTx<'_>| {
-            tx.capabilities().require_quiet_sagas()?;
+            tx.capabilities().require_audit_log()?;
             let query = statement(RECORD)
                 .param("service", service.to_owned())
                 .param("saga", saga.to_owned())

@@ -84,7 +84,7 @@ queries! {
                 WHERE q.service = $service AND q.state = 'waiting'
                   AND q.submitted_at < now() - interval '5 seconds' AND q.expires_at > now()
                ) AS waiting
-        FROM registered_runners AS r
+        FROM whizbang_operator.runners AS r
         WHERE r.service = $service"];
 
     STATUS = ["
@@ -200,7 +200,7 @@ pub fn runners_query(tx: &ReadTx<'_>) -> Statement {
     }
 }
 
-/// Summarizes the service's runners. If the schema is too old for runners, there are none.
+/// Summarizes the service's runners. If the role may not read them, there are none.
 pub async fn fetch_runner_summary(tx: &mut ReadTx<'_>) -> Result<RunnerSummary> {
     let query = runners_query(tx);
     let runners = tx.fetch_optional("look for runners", query).await?;
@@ -354,7 +354,7 @@ impl Store {
     ) -> Result<T> {
         let write = async {
             let mut tx = self.begin(None, TxAccess::Write).await?;
-            tx.capabilities().require_operator_schema()?;
+            tx.capabilities().require_audit_log()?;
             let value = work(&mut tx).await?;
             tx.run_control(error_context, "COMMIT").await?;
             Ok(value)

@@ -13,9 +13,8 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::{Statement, statement};
+use crate::store::postgres::statement::{Statement, statement, statement_if};
 
 queries! {
     PRUNABLE_PARTS = [include_str!("retention/parts.sql")];
@@ -101,7 +100,7 @@ pub async fn list_prunable_parts(
     service: &str,
     older_than: Duration,
 ) -> Result<Vec<OperationPart>> {
-    tx.capabilities().require_approvals()?;
+    tx.capabilities().require_audit_log()?;
     let query = statement(PRUNABLE_PARTS)
         .param("service", service.to_owned())
         .param("min_age_seconds", older_than.as_secs_f64());
@@ -176,10 +175,5 @@ pub async fn fetch_prune_summary(
 
 /// The query behind [`fetch_prune_summary`], for prefetching.
 pub fn prune_summary_query(tx: &ReadTx<'_>, operation: Uuid) -> Statement {
-    let sql = if tx.capabilities().has_operator_retention {
-        PRUNE_SUMMARY
-    } else {
-        NOTHING
-    };
-    statement(sql).param("operation", operation)
+    statement_if(tx.capabilities().has_audit_log(), PRUNE_SUMMARY).param("operation", operation)
 }

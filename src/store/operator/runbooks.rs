@@ -30,7 +30,7 @@ pub async fn list_leftovers(
     runbook: &str,
     run: Option<Uuid>,
 ) -> Result<Vec<RunbookLeftover>> {
-    tx.capabilities().require_approvals()?;
+    tx.capabilities().require_audit_log()?;
     let query = statement(LEFTOVERS)
         .param("service", tx.service())
         .param("runbook", runbook.to_owned())
@@ -55,7 +55,7 @@ pub async fn list_approval_requests(
     tx: &mut ReadTx<'_>,
     runbook: &str,
 ) -> Result<Vec<ApprovalRequest>> {
-    tx.capabilities().require_approvals()?;
+    tx.capabilities().require_audit_log()?;
     let query = statement(REQUESTS)
         .param("service", tx.service())
         .param("runbook", runbook.to_owned());

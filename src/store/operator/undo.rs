@@ -156,7 +156,7 @@ pub async fn find_last_change(
     actor: &Actor,
     includes_jobs: bool,
 ) -> Result<LastChange> {
-    tx.capabilities().require_approvals()?;
+    tx.capabilities().require_audit_log()?;
     let query = statement(LAST_CHANGE)
         .param("actor", actor.name.clone())
         .param("own_run", actor.parent_operation)

@@ -7,12 +7,11 @@ use serde_json::{Value, json};
 use sqlx::FromRow;
 use sqlx::types::Json;
 
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::session::{Store, TxAccess};
 use crate::store::postgres::statement::statement;
-use crate::store::service::schema::capabilities::older_schema_error;
 
 queries! {
     // Records who viewed message contents, if the policy requires it.
@@ -26,7 +25,7 @@ struct ViewRecorded {
 
 impl Store {
     /// Records that `message_count` messages were viewed (`None` if the number is unknown). Fails
-    /// with [`ExitStatus::Schema`] if the policy can't be consulted.
+    /// with schema (exit code 7) if the policy can't be consulted.
     pub async fn record_view(
         &mut self,
         service: &str,
@@ -62,7 +61,7 @@ impl Store {
         let mut tx = AuditedTx::new(tx, spec, CommitMode::Apply);
 
         let capabilities = tx.capabilities();
-        capabilities.require_operator_schema()?;
+        capabilities.require_audit_log()?;
         if !capabilities.operations_readable {
             return Err(Error::schema(
                 "this role is not allowed to read schema 'whizbang_operator'",
@@ -83,13 +82,7 @@ impl Store {
             "message_count",
             message_count.map(|count| i64::try_from(count).unwrap_or(i64::MAX)),
         );
-        let ViewRecorded { recorded } = tx
-            .fetch_one("record the payload view", record)
-            .await
-            .map_err(|error| match error.status() {
-                ExitStatus::Schema => older_schema_error(),
-                _ => error,
-            })?;
+        let ViewRecorded { recorded } = tx.fetch_one("record the payload view", record).await?;
 
         let end_statement = if recorded { "COMMIT" } else { "ROLLBACK" };
         tx.run_control("record the payload view", end_statement)

@@ -43,44 +43,19 @@ pub struct Capabilities {
     /// Row-level security hides items of the audit log from this role, which a DBA could arrange
     /// before migration 26.
     pub has_filtered_items: bool,
-    /// Our schema has the views that keep the saved rows of services apart (migration 26).
-    pub has_service_boundary: bool,
     pub may_read_masked_items: bool,
     /// The services whose saved rows this role can't see.
     pub hidden_services: Vec<String>,
     /// The role may not use the service's schema.
     pub is_locked_out: bool,
-    /// Our own schema `whizbang_operator` exists.
-    pub has_operator_schema: bool,
-    /// Our schema has `approvals`, and therefore everything this version requires.
-    pub has_approvals: bool,
-    /// Our schema has `findings`, which invariant checks maintain.
-    pub has_findings: bool,
-    /// Our schema has `repairs`, which ensures that a saga repair runs only once.
-    pub has_repairs: bool,
-    /// Our schema has `pruned`, which records the row images that each prune removed.
-    pub has_operator_retention: bool,
-    /// Our schema has `erase_items`, which deletes the saved rows of purged streams.
-    pub has_operator_erasure: bool,
-    /// Our schema records what an operation waits for, and lets a repair's approval cover its
-    /// holds (migration 18).
-    pub has_operation_lifecycle: bool,
-    /// Our schema records the messages of a compensated saga, and the version of each runner
-    /// (migration 20).
-    pub has_repaired_messages: bool,
-    /// Whether quiet runs can be left out of the audit log, and jobs watched (migration 21).
-    pub may_track_jobs: bool,
-    /// Our schema records since when a saga has been quiet (migration 22).
-    pub has_quiet_sagas: bool,
-    /// Our schema records what the probes of a saga have said (migration 23).
-    pub has_probed_sagas: bool,
+    pub audit_schema: AuditSchema,
     /// The services that are marked as production, if a statement before the probe has read them.
     pub marked_services: Option<Vec<String>>,
     /// This role may record changes of its own.
     pub may_record_operations: bool,
     /// This role may read the operation records.
     pub operations_readable: bool,
-    /// Our schema has `requests`, and this role may read it.
+    /// This role may read the requests and the runners.
     pub requests_readable: bool,
     /// Whether this role may read what monitoring jobs remember between runs.
     pub job_states_readable: bool,
@@ -88,6 +63,18 @@ pub struct Capabilities {
     pub is_requester: bool,
     /// The service's tables that this role may read, and the functions that it may call.
     pub granted_objects: BTreeSet<String>,
+}
+
+/// The state of our own schema, `whizbang_operator`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum AuditSchema {
+    #[default]
+    Missing,
+    /// It lacks migration 23, so it is treated like a log that the role may not read.
+    Unreadable,
+    /// It can be read, but lacks the triggers that guard most changes.
+    Outdated,
+    Current,
 }
 
 impl Capabilities {

@@ -11,6 +11,7 @@ use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::settings::ConnectTarget;
+use crate::store::postgres::catalog::AuditSchema;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::{SchemaProbe, Store, StoreTimeouts, TxAccess, WantedService};
 
@@ -231,7 +232,19 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
             .find(|relation| relation.schema == OPERATOR_SCHEMA && relation.relation == name)
     };
     let exists = |name: &str| find(name).is_some();
-    let may_use = |name: &str| find(name).is_some_and(CatalogRelation::is_granted);
+    let is_granted = |name: &str| find(name).is_some_and(CatalogRelation::is_granted);
+
+    // Migration 23 creates this index, and the newest one drops this function.
+    let audit_schema = if !exists("operations") {
+        AuditSchema::Missing
+    } else if !exists("findings_probed_idx") {
+        AuditSchema::Unreadable
+    } else if exists("abandon_request()") {
+        AuditSchema::Outdated
+    } else {
+        AuditSchema::Current
+    };
+    let may_use = |name: &str| audit_schema >= AuditSchema::Outdated && is_granted(name);
 
     let has_filtered_items = find("items").is_some_and(|items| items.is_filtered);
     let is_confined = has_filtered_items || (exists("all_items") && !may_use("all_items"));
@@ -241,19 +254,8 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
         .map(|outbox| outbox.schema.clone());
 
     Capabilities {
-        has_operator_schema: exists("operations"),
-        has_approvals: exists("approvals"),
-        has_findings: exists("findings"),
-        has_repairs: exists("repairs"),
-        has_operator_retention: exists("pruned"),
-        has_operator_erasure: exists("erase_items()"),
-        has_operation_lifecycle: exists("cancel_operation()"),
-        has_repaired_messages: exists("repairs_messages_idx"),
-        has_quiet_sagas: exists("findings_quiet_idx"),
-        has_probed_sagas: exists("findings_probed_idx"),
-        may_track_jobs: may_use("jobs") && may_use("finish_job_run()"),
+        audit_schema,
         has_filtered_items,
-        has_service_boundary: exists("all_items"),
         may_read_masked_items: may_use("masked_items"),
         hidden_services: hidden_services.collect(),
         may_record_operations: find("operations")

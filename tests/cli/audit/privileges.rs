@@ -7,16 +7,6 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 
-const OPERATOR_SCHEMA: &str = concat!(
-    include_str!("../../../migrations/operator/0001_operations.sql"),
-    include_str!("../../../migrations/operator/0002_bulk.sql"),
-    include_str!("../../../migrations/operator/0003_undo.sql"),
-    include_str!("../../../migrations/operator/0004_retention.sql"),
-    include_str!("../../../migrations/operator/0006_findings.sql"),
-    include_str!("../../../migrations/operator/0007_checks.sql"),
-    include_str!("../../../migrations/operator/0008_approvals.sql"),
-);
-
 #[suite::test(quick, era(C))]
 async fn even_the_owner_cannot_change_the_record(db: TestDatabase) {
     record_operations(&db, 1).await;
@@ -128,10 +118,10 @@ async fn the_audit_needs_only_its_own_schema() {
         output.assert_stderr_contains("migrate run");
     }
 
-    db.execute(&format!(
-        "CREATE SCHEMA whizbang_operator; SET search_path = whizbang_operator; {OPERATOR_SCHEMA}"
-    ))
-    .await;
+    let mut connection = db.connect().await;
+    whizbang::testing::migrate::apply(&mut connection)
+        .await
+        .unwrap();
 
     for command in ["list", "verify", "export"] {
         // `migrate grants` needs a service, so no operator exists here.

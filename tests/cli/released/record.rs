@@ -75,6 +75,7 @@ on_every_release!(
     a_repaired_saga_shows_its_repair_and_is_not_repaired_again,
     a_saved_plan_is_applied,
     operations_are_undone_to_the_last_column,
+    before_the_migration_reads_work_and_only_stops_are_made,
 );
 
 /// The database of a release, before any newer migration.
@@ -156,6 +157,69 @@ fn column(output: &Output, key: &str) -> Vec<Value> {
 
 fn totals(summary: &Value) -> [u64; 5] {
     ["matched", "done", "skipped", "failed", "pending"].map(|name| summary[name].as_u64().unwrap())
+}
+
+async fn before_the_migration_reads_work_and_only_stops_are_made(fixture: Fixture) {
+    let Fixture { db, recorded } = &fixture;
+    let show = |line: &str| Whizbang::new(db).args(line.split(' ')).run();
+    for line in [
+        "dlq list",
+        "dlq groups",
+        "dlq histogram",
+        "poison list",
+        "stream blocked",
+        "metrics",
+        &format!("message show {}", recorded.message),
+        &format!("find {}", recorded.message),
+    ] {
+        show(line).expect_status(0);
+    }
+    show("overview").assert_stderr_contains("migrate run");
+    let check = show("check");
+    check.assert_stderr_contains("migrate run");
+    check.assert_stdout_contains("dead-letters");
+
+    let copy_letter = "
+        INSERT INTO orders.wh_dead_letters
+        SELECT (jsonb_populate_record(d, jsonb_build_object(
+            'dead_letter_id', gen_random_uuid(), 'source_id', gen_random_uuid(), 'recovered_at', NULL,
+            'recovery_status', 0, 'operator_disposition', 0))).*
+        FROM orders.wh_dead_letters AS d WHERE source_table = 'wh_outbox' LIMIT 1
+        RETURNING dead_letter_id::text";
+    let copy_row = "
+        INSERT INTO orders.wh_outbox
+        SELECT (jsonb_populate_record(w, jsonb_build_object(
+            'message_id', gen_random_uuid(), 'stream_id', gen_random_uuid(), 'scheduled_for', NULL,
+            'instance_id', NULL, 'lease_expiry', NULL, 'processed_at', NULL, 'attempts', 0))).*
+        FROM orders.wh_outbox AS w LIMIT 1
+        RETURNING message_id::text";
+    let letter: String = db.scalar(copy_letter).await;
+    let row: String = db.scalar(copy_row).await;
+
+    let before = db.checksum_wh_tables().await;
+    for change in [
+        &["replay", &letter][..],
+        &["dlq", "give-up", &letter],
+        &["promote", &row],
+        &["operation", "apply", recorded.plan.id],
+    ] {
+        let refused = fixture.run_change(change).expect_status(7);
+        refused.assert_stderr_contains("migrate run");
+    }
+    assert_eq!(db.checksum_wh_tables().await, before);
+
+    let status = if recorded.migrations.contains(&23) {
+        0
+    } else {
+        7
+    };
+    for stop in [&["park", &row][..], &["dlq", "hold", &letter]] {
+        fixture.run_change(stop).expect_status(status);
+    }
+
+    fixture.migrate();
+    fixture.assert_audit_log_is_intact();
+    assert!(!show("overview").stderr.contains("migrate run"));
 }
 
 async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {

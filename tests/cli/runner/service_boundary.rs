@@ -253,14 +253,14 @@ async fn row_security_works_until_the_views_replace_it() {
 
 #[suite::test]
 async fn only_the_owner_applies_a_pending_security_migration() {
-    let db = share_released_database(Release::FOURTH).await;
+    let db = share_released_database(Release::ELEVENTH).await;
     let operator = create_role_for(&db, "orders", "", &[]).await;
     let items_sql = "SELECT count(*)::text FROM whizbang_operator.items
                      JOIN whizbang_operator.operations USING (operation_id) WHERE action <> 'migrate'";
     let items = query_as_role(&operator, items_sql).await;
 
     let check = run(&operator, "orders", "check audit-chain").expect_status(0);
-    check.assert_stdout_contains("A security migration is pending");
+    check.assert_stderr_contains("migrate run");
     let refused = run(&operator, "orders", "migrate run --yes").expect_status(9);
     refused.assert_stderr_contains("only the owner");
 
@@ -269,5 +269,5 @@ async fn only_the_owner_applies_a_pending_security_migration() {
     assert_eq!(query_as_role(&operator, items_sql).await, items);
     run(&operator, "orders", "audit verify").expect_status(0);
     let check = run(&operator, "orders", "check audit-chain").expect_status(0);
-    assert!(!check.stdout.contains("migration"), "{check:?}");
+    assert!(!check.stderr.contains("migrate"), "{check:?}");
 }

@@ -24,7 +24,7 @@ use crate::domain::replay::late_types::LateTypes;
 use crate::domain::replay::waves::{
     CATCH_UP_LIMIT, FOLLOWER_LIMIT, STALL_LIMIT, STOP_GRACE, WaveEnd,
 };
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::operator::waves::{WaveItem, fetch_items};
@@ -250,13 +250,6 @@ impl Waves {
 
     fn explain(&self, error: Error) -> Error {
         let operation = self.replay.operation_id;
-        let error = match error.status() {
-            ExitStatus::Declined => error.hint(format!(
-                "after {}, unsent messages can return without approval",
-                command!("migrate run")
-            )),
-            _ => error,
-        };
         error.hint(format!(
             "the remaining waves are all sent together in two minutes, unless you run {} or {}",
             command!("operation resume {operation}"),

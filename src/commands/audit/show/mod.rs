@@ -332,7 +332,7 @@ impl AuditShowArgs {
                     results,
                     items: audit::fetch_items(tx, id, item_limit, self.raw, &self.results).await?,
                     pruned: retention::fetch_prune_summary(tx, id).await?,
-                    progress: fetch_progress(tx, id).await?,
+                    progress: bulk::fetch_operation(tx, id).await?,
                     changed_paces: bulk::fetch_changed_paces(tx, id).await?,
                 });
             }
@@ -429,13 +429,6 @@ impl AuditItemRow {
         }
         Self { item, changes }
     }
-}
-
-async fn fetch_progress(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<OperationProgress>> {
-    if !tx.capabilities().has_approvals {
-        return Ok(None);
-    }
-    bulk::fetch_operation(tx, id).await
 }
 
 /// Leads to the operations that `audit list` folds into this one's row.

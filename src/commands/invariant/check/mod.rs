@@ -122,7 +122,7 @@ impl InvariantCheckArgs {
 async fn fetch_services(context: &mut Context<'_>, should_record: bool) -> Result<Vec<String>> {
     let services = context.store.read_each(async |tx| {
         if should_record {
-            tx.capabilities().require_findings()?;
+            tx.capabilities().require_audit_log()?;
         }
         Ok(tx.capabilities().service.clone())
     });

@@ -28,7 +28,6 @@ impl PolicyShowArgs {
             screen::draw(&rules, &marked_services)
         })?;
 
-        super::warn_if_rules_are_narrower(context).await?;
         context.suggest(&command!("operation list"), "see what is waiting");
         context.suggest(&command!("policy set replay --over 1000"), "change a rule");
         Ok(status)

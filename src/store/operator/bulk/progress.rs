@@ -111,13 +111,6 @@ impl Store {
         operation: Uuid,
         wait: Option<OperationWait>,
     ) -> Result<()> {
-        let has_lifecycle = self
-            .read_without_service(async |tx| Ok(tx.capabilities().has_operation_lifecycle))
-            .await?;
-        if !has_lifecycle {
-            return Ok(());
-        }
-
         let set = statement(SET_WAIT)
             .param("operation", operation)
             .param("wait", wait.map(|wait| wait.name().to_owned()));
@@ -316,7 +309,7 @@ impl OperationProgress {
 }
 
 pub async fn fetch_operation(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<OperationProgress>> {
-    tx.capabilities().require_approvals()?;
+    tx.capabilities().require_audit_log()?;
     let query = statement(OPERATION).param("operation", id);
     let mut found: Option<OperationProgress> =
         tx.fetch_optional("read the operation", query).await?;

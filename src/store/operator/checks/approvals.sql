@@ -16,16 +16,15 @@ FROM (
     WHERE o.service = $service AND o.settled_at IS NULL AND whizbang_operator.is_approved(o) IS FALSE
       AND o.operation_id <> ALL ($outdated_plans)
       -- Nobody should renew the approval of a plan that can no longer run. Its time has passed, or its saga's findings were
-      -- closed since, or a job would no longer make its repair. An older schema lacks the column `probed`.
+      -- closed since, or a job would no longer make its repair.
       AND NOT (
           EXISTS (SELECT FROM whizbang_operator.approvals AS a WHERE a.operation_id = o.operation_id AND a.decision = 'approved')
           AND (o.action = 'park' AND park_end_of(o) <= now() OR is_repair(o) AND (
               SELECT bool_and(f.state = 'closed' OR (
-                         o.action = 'reconcile' AND last.probed -> 'silent_probe' = 'null'
-                         AND (last.probed ->> 'repair' IS DISTINCT FROM o.parameters ->> 'repair'
-                              OR last.probed -> 'is_held_up' = 'true')) IS TRUE)
+                         o.action = 'reconcile' AND f.probed -> 'silent_probe' = 'null'
+                         AND (f.probed ->> 'repair' IS DISTINCT FROM o.parameters ->> 'repair'
+                              OR f.probed -> 'is_held_up' = 'true')) IS TRUE)
               FROM whizbang_operator.findings AS f
-              CROSS JOIN LATERAL (SELECT to_jsonb(f) -> 'probed') AS last (probed)
               WHERE f.service = o.service AND f.saga = o.parameters ->> 'saga' AND f.saga_id = o.parameters ->> 'saga_id'
                 AND (f.state = 'open' OR f.changed_at > o.started_at)
           ) IS TRUE)

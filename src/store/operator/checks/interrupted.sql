@@ -17,7 +17,7 @@ WHERE o.service = $service AND o.settled_at IS NULL AND o.state = 'running'
   END
   AND last.at < now() - CASE
       WHEN coalesce(o.parameters -> 'pace' ->> 'canary', o.parameters -> 'pace' ->> 'max_waiting') IS NULL
-           OR to_jsonb(o) ->> 'waiting_seen_at' IS NOT NULL THEN interval '1 minute'
+           OR o.waiting_seen_at IS NOT NULL THEN interval '1 minute'
       ELSE interval '1 hour'
   END
   AND NOT EXISTS (SELECT FROM operation_waits AS w WHERE w.operation_id = o.operation_id)

@@ -545,3 +545,15 @@ pub fn skipped_outcome(migration: &Migration) -> ItemOutcome {
         ..applied_outcome(migration)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_probe_detects_the_newest_migration() {
+        let newest = operator_migrator().iter().map(|it| it.version).max();
+        let hint = "`operator_capabilities` must look for something that the new migration changes";
+        assert_eq!(newest, Some(28), "{hint}");
+    }
+}

@@ -158,7 +158,7 @@ impl Store {
                 return Ok(Some(refusal));
             }
 
-            if tx.capabilities().has_repaired_messages && !message_ids.is_empty() {
+            if !message_ids.is_empty() {
                 let record = statement(RECORD_MESSAGES)
                     .param("key", attempt.key.id())
                     .param("message_ids", message_ids);

@@ -112,7 +112,7 @@ pub async fn fetch_for_sagas(
     saga: &str,
     ids: Option<&[String]>,
 ) -> Result<Vec<RecordedRepair>> {
-    if !tx.capabilities().has_repairs {
+    if !tx.capabilities().has_audit_log() {
         return Ok(Vec::new());
     }
 
@@ -142,7 +142,7 @@ pub fn compensations_query(
     messages: &[MessageIdentity<'_>],
     saga_ids: Vec<String>,
 ) -> Statement {
-    if !tx.capabilities().has_repairs || tx.capabilities().is_audit_log_hidden() {
+    if !tx.capabilities().operations_readable {
         return statement(NOTHING);
     }
 
@@ -195,7 +195,7 @@ pub async fn list_confirmed(
     since: Instant,
     saga_ids: Vec<String>,
 ) -> Result<Vec<ConfirmedCompensation>> {
-    if !tx.capabilities().has_repairs {
+    if !tx.capabilities().has_audit_log() {
         return Ok(Vec::new());
     }
 
@@ -249,7 +249,7 @@ pub async fn list_rejections(
     saga: &str,
     saga_id: Option<&str>,
 ) -> Result<Vec<RepairRejection>> {
-    if !tx.capabilities().has_repairs {
+    if !tx.capabilities().has_audit_log() {
         return Ok(Vec::new());
     }
 

@@ -559,7 +559,7 @@ async fn fetch_replayed_letters(
     messages: Vec<Uuid>,
 ) -> Result<BTreeMap<Uuid, Vec<ReplayedLetterRow>>> {
     let mut by_message: BTreeMap<Uuid, Vec<ReplayedLetterRow>> = BTreeMap::new();
-    if !tx.capabilities().has_operator_schema {
+    if !tx.capabilities().has_operator_schema() {
         return Ok(by_message);
     }
 

@@ -163,7 +163,7 @@ pub fn applies(built_in: BuiltInInvariant, capabilities: &Capabilities) -> bool 
                 && capabilities.service != "public"
                 && capabilities.dead_letters_left_in_public
         }
-        BuiltInInvariant::ParkedPastUntil => capabilities.has_operator_schema,
+        BuiltInInvariant::ParkedPastUntil => capabilities.has_audit_log(),
         BuiltInInvariant::LeaseOfGoneInstance
         | BuiltInInvariant::PerspectiveEventWithoutEvent
         | BuiltInInvariant::PastCapWithoutError

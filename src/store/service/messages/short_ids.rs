@@ -51,7 +51,7 @@ pub async fn find_candidates(
         IdSpace::DeadLetters => DEAD_LETTERS,
         IdSpace::Messages => MESSAGES,
         IdSpace::Operations if tx.capabilities().operations_readable => OPERATIONS,
-        IdSpace::Findings if tx.capabilities().has_findings => FINDINGS,
+        IdSpace::Findings if tx.capabilities().has_audit_log() => FINDINGS,
         IdSpace::Operations | IdSpace::Findings | IdSpace::Sagas => return Ok(Some(Vec::new())),
     };
 

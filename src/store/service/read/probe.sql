@@ -45,9 +45,8 @@ WHERE c.relname = ANY ('{
     wh_collective_apply_progress, wh_mixed_stream_allowances,
     wh_role_assignments, wh_published_partition_assignment, wh_perspective_registry, wh_unique_emission_claims,
     wh_multi_stream_runs, wh_multi_stream_run_streams,
-    operations, items, all_items, masked_items, approvals, findings, repairs, pruned, requests, notifications, jobs,
-    idx_outbox_stream_run, wh_dead_letters_source_lookup_idx, repairs_messages_idx, findings_quiet_idx,
-    findings_probed_idx
+    operations, items, all_items, masked_items, requests, notifications,
+    idx_outbox_stream_run, wh_dead_letters_source_lookup_idx, findings_probed_idx
 }'::name[])
 UNION ALL
 -- The one trigger that whizbang adapts to.
@@ -66,7 +65,7 @@ FROM pg_catalog.pg_proc AS p
 WHERE p.proname = ANY ('{
     wh_instance_may_claim, wh_role_is_held, wh_partition_map_is_valid,
     wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort, wh_drop_exhausted_inbox_rows,
-    claim_orphaned_outbox, erase_items, finish_job_run, submit_request, cancel_operation
+    claim_orphaned_outbox, submit_request, abandon_request
 }'::name[])
   -- Every service has this claim. Only the version that takes a stream's rows in runs is of interest.
   AND (p.proname <> 'claim_orphaned_outbox' OR 'p_run_length' = ANY (p.proargnames));

@@ -8,7 +8,7 @@ use crate::domain::attempt_limit::{AttemptLimit, AttemptLimits};
 use crate::domain::backoff::RetryCounter;
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::tables::WorkTable;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
 pub use crate::store::postgres::catalog::Capabilities;
 use crate::store::postgres::read::ReadTx;
@@ -261,17 +261,6 @@ impl Capabilities {
         self.has_dead_letters() && !self.recovery_rules().follows_message
     }
 
-    /// Whether there is an audit log that this role can't read. Finding nothing in it then proves
-    /// nothing.
-    pub fn is_audit_log_hidden(&self) -> bool {
-        self.has_operator_schema && !self.operations_readable
-    }
-
-    /// Whether this role can read the audit log, but can't record a change and so can't make one.
-    pub fn is_reader(&self) -> bool {
-        self.operations_readable && !self.may_record_operations
-    }
-
     /// The rules of the service's automatic recovery. We cannot inspect the sweep itself, but it
     /// changed when campaigns were added (facts §3.1), so we check for their table.
     pub fn recovery_rules(&self) -> RecoveryRules {
@@ -374,83 +363,6 @@ impl Capabilities {
         }
         Ok(())
     }
-
-    /// Fails unless our schema supports approvals, which implies everything else that changes and
-    /// their record need.
-    pub fn require_approvals(&self) -> Result<()> {
-        self.require_operator_schema()?;
-        if self.has_approvals {
-            return Ok(());
-        }
-        Err(older_schema_error())
-    }
-
-    pub fn require_findings(&self) -> Result<()> {
-        self.require_operator_schema()?;
-        if self.has_findings && self.has_approvals {
-            return Ok(());
-        }
-
-        Err(
-            Error::schema("schema 'whizbang_operator' has no findings table yet")
-                .hint(migration_hint()),
-        )
-    }
-
-    pub fn require_repairs(&self) -> Result<()> {
-        self.require_approvals()?;
-        if self.has_repairs {
-            return Ok(());
-        }
-        Err(older_schema_error())
-    }
-
-    pub fn require_quiet_sagas(&self) -> Result<()> {
-        self.require_findings()?;
-        if self.has_quiet_sagas {
-            return Ok(());
-        }
-        Err(older_schema_error())
-    }
-
-    pub fn require_lifecycle(&self) -> Result<()> {
-        self.require_operator_schema()?;
-        if self.has_operation_lifecycle {
-            return Ok(());
-        }
-        Err(older_schema_error())
-    }
-
-    pub fn require_erasure(&self) -> Result<()> {
-        self.require_operator_schema()?;
-        if self.has_operator_erasure {
-            return Ok(());
-        }
-        Err(older_schema_error())
-    }
-
-    /// Fails if [the audit log is hidden](Self::is_audit_log_hidden).
-    pub fn forbid_hidden_audit_log(&self) -> Result<()> {
-        if !self.is_audit_log_hidden() {
-            return Ok(());
-        }
-
-        let message = "this role is not allowed to read the tables in schema 'whizbang_operator'";
-        Err(Error::new(ExitStatus::Forbidden, message).hint(format!(
-            "request the privileges listed by {}",
-            command!("migrate grants --role NAME")
-        )))
-    }
-
-    pub fn require_operator_schema(&self) -> Result<()> {
-        if self.has_operator_schema {
-            return Ok(());
-        }
-        Err(
-            Error::schema("schema 'whizbang_operator', which stores the audit log, is missing")
-                .hint(migration_hint()),
-        )
-    }
 }
 
 impl ReadTx<'_> {
@@ -473,22 +385,6 @@ impl ReadTx<'_> {
         }
         granted
     }
-}
-
-/// The hint that explains how to create or upgrade our schema.
-///
-/// It names the role, because whoever creates the schema owns the audit log.
-pub fn migration_hint() -> String {
-    format!(
-        "run {} as the owner of the service's schema, or give a DBA the output of {}",
-        command!("migrate run"),
-        command!("migrate plan")
-    )
-}
-
-pub(in crate::store) fn older_schema_error() -> Error {
-    Error::schema("schema 'whizbang_operator' is from an older version of whizbang")
-        .hint(migration_hint())
 }
 
 /// Catches names that the probe does not list, because they would always appear to be missing.

@@ -1,5 +1,6 @@
 //! Detects the contents of a service's schema, and adapts statements to them.
 
+pub mod audit_log;
 pub mod capabilities;
 pub(in crate::store) mod columns;
 mod macros;

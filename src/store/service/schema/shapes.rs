@@ -148,10 +148,10 @@ fn audit_shape(name: &str, schema: &Capabilities) -> Option<String> {
 
     Some(match name {
         "whizbang_operator.items" => items.to_owned(),
-        "recorded_items" if schema.has_operator_schema => items.to_owned(),
+        "recorded_items" if schema.has_operator_schema() => items.to_owned(),
         "readable_items" if schema.operations_readable => items.to_owned(),
         "recorded_items" | "readable_items" => subquery(NO_ITEMS),
-        "recorded_operations" if schema.has_operator_schema => {
+        "recorded_operations" if schema.has_operator_schema() => {
             "whizbang_operator.operations".to_owned()
         }
         "readable_operations" if schema.operations_readable => {
@@ -171,18 +171,7 @@ fn audit_shape(name: &str, schema: &Capabilities) -> Option<String> {
         "releases" => subquery(NO_RELEASES),
         "job_states" if schema.job_states_readable => "whizbang_operator.notifications".to_owned(),
         "job_states" => subquery("SELECT NULL::bytea AS job WHERE false"),
-        "operation_waits" if schema.has_operation_lifecycle => {
-            subquery(include_str!("shapes/operation_waits.sql"))
-        }
-        "operation_waits" => subquery(NO_WAITS),
-        "registered_runners" if schema.has_operation_lifecycle => {
-            "whizbang_operator.runners".to_owned()
-        }
-        "registered_runners" => subquery(RUNNERS_WITHOUT_PROBLEMS),
-        "repairs_with_messages" if schema.has_repaired_messages => {
-            "whizbang_operator.repairs".to_owned()
-        }
-        "repairs_with_messages" => subquery(REPAIRS_WITHOUT_MESSAGES),
+        "operation_waits" => subquery(include_str!("shapes/operation_waits.sql")),
         "busy_operations" => subquery(include_str!("shapes/busy_operations.sql")),
         "dated_operations" => subquery(include_str!("shapes/dated_operations.sql")),
         "operation_resumers" => subquery(include_str!("shapes/operation_resumers.sql")),
@@ -216,11 +205,6 @@ fn optional_shape(name: &str, schema: &Capabilities) -> Option<String> {
 }
 
 const IS_UNSTORED: &str = include_str!("shapes/is_unstored.sql");
-const NO_WAITS: &str = "SELECT NULL::uuid AS operation_id, NULL::text AS wait WHERE false";
-const RUNNERS_WITHOUT_PROBLEMS: &str =
-    "SELECT r.*, NULL::text AS problem FROM whizbang_operator.runners AS r";
-const REPAIRS_WITHOUT_MESSAGES: &str =
-    "SELECT r.*, '{}'::uuid[] AS message_ids FROM whizbang_operator.repairs AS r";
 const NO_ITEMS: &str = "
     SELECT NULL::uuid AS operation_id, NULL::int AS ordinal, NULL::uuid AS dead_letter_id,
            NULL::text AS result, NULL::uuid AS message_id, NULL::uuid AS stream_id,

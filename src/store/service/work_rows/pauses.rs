@@ -254,7 +254,7 @@ pub(in crate::store) async fn admit(
     filter: &WorkFilter,
     admitted: &AdmittedRows,
 ) -> Result<AdmittedRows> {
-    tx.capabilities().require_operator_schema()?;
+    tx.capabilities().require_audit_log()?;
     tx.capabilities().forbid_hidden_audit_log()?;
 
     let query = bind_work_filter(ROWS, filter, admitted, tx.now()).param("service", tx.service());

@@ -263,7 +263,7 @@ pub async fn fetch_due_times_before_hold(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, Option<Instant>>> {
-    if !tx.capabilities().has_operator_schema {
+    if !tx.capabilities().has_operator_schema() {
         return Ok(BTreeMap::new());
     }
 

@@ -109,7 +109,7 @@ pub async fn fetch_purged(
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, PurgedLetter>> {
     tx.capabilities().require_dead_letters()?;
-    tx.capabilities().require_operator_schema()?;
+    tx.capabilities().require_audit_log()?;
 
     let service = tx.capabilities().service.clone();
     let query = statement(PURGED)

@@ -25,7 +25,7 @@ async fn read(tx: &mut ReadTx<'_>) -> Result<RoleAccess> {
     let required = privileges::fetch_required(tx, &[]).await?;
 
     let capabilities = tx.capabilities();
-    let changes = match (capabilities.require_operator_schema(), &runners) {
+    let changes = match (capabilities.require_audit_log(), &runners) {
         _ if capabilities.is_standby => {
             denied("this server is a standby, so nothing can be changed")
         }

@@ -3,6 +3,7 @@
 use sqlx::FromRow;
 
 use crate::error::Result;
+use crate::store::postgres::catalog::AuditSchema;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
@@ -44,7 +45,7 @@ impl MisfitRole {
 }
 
 pub async fn list_misfit_roles(tx: &mut ReadTx<'_>) -> Result<Vec<MisfitRole>> {
-    if !tx.capabilities().has_service_boundary {
+    if tx.capabilities().audit_schema != AuditSchema::Current {
         return Ok(Vec::new());
     }
     tx.fetch_all("read the privileges", statement(MISFITS))
