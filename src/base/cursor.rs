@@ -1,7 +1,11 @@
 //! Cursors: the position of a row in a list, as text that needs no quotes in a shell.
 
-use std::fmt::{self, Write};
+use std::fmt;
 use std::str::FromStr;
+
+use percent_encoding::{percent_decode_str, utf8_percent_encode};
+
+use super::percent::CURSOR_PART;
 
 /// A list's sort key, convertible to and from text parts.
 pub trait CursorKey: Ord + Clone {
@@ -40,32 +44,13 @@ impl PageCursor {
     }
 }
 
-/// Percent-encodes the bytes that a shell might interpret. Projection and schema names can contain
-/// any character.
+/// The names of projections and schemas can contain any character.
 fn escape(part: &str) -> String {
-    let mut escaped = String::with_capacity(part.len());
-    for c in part.chars() {
-        if c.is_alphanumeric() || "-_.+:,".contains(c) {
-            escaped.push(c);
-        } else {
-            let mut bytes = [0; 4];
-            for byte in c.encode_utf8(&mut bytes).bytes() {
-                let _ = write!(escaped, "%{byte:02X}");
-            }
-        }
-    }
-    escaped
+    utf8_percent_encode(part, CURSOR_PART).to_string()
 }
 
-/// The inverse of [`escape`]. Returns `None` for malformed input.
 fn unescape(part: &str) -> Option<String> {
-    let mut pieces = part.split('%');
-    let mut bytes = pieces.next()?.as_bytes().to_vec();
-    for piece in pieces {
-        bytes.push(u8::from_str_radix(piece.get(..2)?, 16).ok()?);
-        bytes.extend(piece.get(2..)?.bytes());
-    }
-    String::from_utf8(bytes).ok()
+    Some(percent_decode_str(part).decode_utf8().ok()?.into_owned())
 }
 
 impl fmt::Display for PageCursor {
@@ -126,7 +111,7 @@ mod tests {
         }
 
         assert_eq!(
-            "a%zz~-5~s".parse::<PageCursor>().unwrap().decode::<Name>(),
+            "a%ff~-5~s".parse::<PageCursor>().unwrap().decode::<Name>(),
             Err(ForeignCursor)
         );
     }

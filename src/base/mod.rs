@@ -11,6 +11,7 @@ pub mod json_diff;
 pub mod json_escape;
 pub mod json_path;
 pub mod message_type;
+pub mod percent;
 pub mod sentences;
 pub mod text;
 pub mod time_bound;

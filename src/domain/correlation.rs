@@ -3,6 +3,8 @@
 //! The library keeps them in a message's hops. Other producers spell their keys out, so those
 //! names count anywhere in the metadata.
 
+use crate::base::percent::URL_PART;
+use percent_encoding::utf8_percent_encode;
 use serde_json::Value;
 
 use super::envelope::Hop;
@@ -33,7 +35,8 @@ impl Correlation {
                 let correlation = correlations
                     .iter()
                     .find(|correlation| correlation.is_trace == is_trace)?;
-                url = url.replace(placeholder, &percent_encode(&correlation.id));
+                let id = utf8_percent_encode(&correlation.id, URL_PART);
+                url = url.replace(placeholder, &id.to_string());
             }
         }
 
@@ -126,16 +129,4 @@ impl Correlation {
         };
         Some(Self { id, is_trace })
     }
-}
-
-fn percent_encode(text: &str) -> String {
-    let mut encoded = String::new();
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
-            encoded.push(char::from(byte));
-        } else {
-            encoded.push_str(&format!("%{byte:02X}"));
-        }
-    }
-    encoded
 }

@@ -321,8 +321,7 @@ pub struct Violation {
 impl Violation {
     /// The SHA-256 of the details, in hexadecimal.
     pub fn digest(&self) -> String {
-        let digest = Sha256::digest(self.details.to_string().as_bytes());
-        digest.iter().map(|byte| format!("{byte:02x}")).collect()
+        hex::encode(Sha256::digest(self.details.to_string()))
     }
 }
 

@@ -134,8 +134,7 @@ impl Notifier<'_> {
 
 fn hashed_path(dir: &Path, identity: &str) -> PathBuf {
     let digest = Sha256::digest(identity);
-    let name = String::from_iter(digest[..16].iter().map(|byte| format!("{byte:02x}")));
-    dir.join(name).with_extension("json")
+    dir.join(hex::encode(&digest[..16])).with_extension("json")
 }
 
 fn parse(file: &File) -> Option<AlertHistory> {

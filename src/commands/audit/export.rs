@@ -55,10 +55,6 @@ impl AuditExportArgs {
     }
 }
 
-pub(super) fn to_hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 pub static KIND: ReportKind<AuditRecord> = ReportKind {
     name: "audit-records",
     version: 1,
@@ -75,12 +71,12 @@ pub static KIND: ReportKind<AuditRecord> = ReportKind {
             "previous_hash",
             "hash of the previous entry, in hexadecimal",
         )
-        .with_cell(|record| to_hex(&record.previous_hash).into()),
+        .with_cell(|record| hex::encode(&record.previous_hash).into()),
         Column::new(
             "hash",
             "SHA-256 of the previous hash, sequence, newline and body, in hexadecimal",
         )
-        .with_cell(|record| to_hex(&record.hash).into()),
+        .with_cell(|record| hex::encode(&record.hash).into()),
         Column::new("body", "the JSON text that was hashed")
             .with_cell(|record| record.body.clone().into()),
     ],

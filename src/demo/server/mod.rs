@@ -19,11 +19,13 @@ use std::time::{Duration, Instant};
 use nix::errno::Errno;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use percent_encoding::percent_encode;
 use sha2::{Digest, Sha256};
 
 pub use self::account::ServerAccount;
 pub use self::binaries::Binaries;
 use self::pid_file::PidFile;
+use crate::base::percent::URL_PART;
 use crate::error::{Error, ExitStatus, Result};
 
 /// The server's superuser, which needs no password on the private socket.
@@ -227,8 +229,8 @@ impl LocalServer {
 
     /// Like [`LocalServer::url`], for another role. The role name is not escaped.
     pub fn url_as(&self, role: &str, database: &str) -> String {
-        let socket = percent_encode(self.socket_dir.as_os_str().as_bytes());
-        let database = percent_encode(database.as_bytes());
+        let socket = percent_encode(self.socket_dir.as_os_str().as_bytes(), URL_PART);
+        let database = percent_encode(database.as_bytes(), URL_PART);
         format!(
             "postgresql:///{database}?host={socket}&port={}&user={role}",
             self.port
@@ -238,7 +240,7 @@ impl LocalServer {
     /// The superuser's loopback URL with its password, or `None` if TCP is off.
     pub fn tcp_url(&self, database: &str) -> Option<String> {
         let password = self.password.as_deref()?;
-        let database = percent_encode(database.as_bytes());
+        let database = percent_encode(database.as_bytes(), URL_PART);
         Some(format!(
             "postgresql://{SUPERUSER}:{password}@127.0.0.1:{}/{database}?sslmode=prefer",
             self.port
@@ -324,11 +326,7 @@ fn socket_dir(dir: &Path) -> PathBuf {
     }
 
     let digest = Sha256::digest(dir.as_os_str().as_bytes());
-    let name: String = digest
-        .iter()
-        .take(6)
-        .map(|byte| format!("{byte:02x}"))
-        .collect();
+    let name = hex::encode(&digest[..6]);
     std::env::temp_dir().join(format!("whizbang-{name}"))
 }
 
@@ -338,18 +336,6 @@ fn data_dir(dir: &Path) -> PathBuf {
 
 fn log_file(dir: &Path) -> PathBuf {
     dir.join("server.log")
-}
-
-fn percent_encode(bytes: &[u8]) -> String {
-    let mut text = String::new();
-    for &byte in bytes {
-        if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
-            text.push(char::from(byte));
-        } else {
-            text.push_str(&format!("%{byte:02X}"));
-        }
-    }
-    text
 }
 
 fn dir_error(dir: &Path, error: std::io::Error) -> Error {

@@ -156,8 +156,7 @@ fn stored_types(cause: &AlertCause) -> Vec<String> {
 
     let identify = |name: &str| {
         let digest = Sha256::digest(format!("{} {name}", cause.key));
-        let digits = digest.iter().take(STORED_DIGITS / 2);
-        let digits = String::from_iter(digits.map(|byte| format!("{byte:02x}")));
+        let digits = hex::encode(&digest[..STORED_DIGITS / 2]);
         format!("{TYPE_MARK}{digits}")
     };
     let types = cause.message_types.iter();

@@ -295,6 +295,5 @@ impl SagaActivity {
 }
 
 fn digest_of(lines: &[String]) -> String {
-    let digest = Sha256::digest(lines.join("\n"));
-    digest.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(Sha256::digest(lines.join("\n")))
 }

@@ -348,11 +348,7 @@ impl ImportFile {
         }
         bad_lines.into_result(name)?;
 
-        let digest = hasher
-            .finalize()
-            .iter()
-            .map(|byte| format!("{byte:02x}"))
-            .collect();
+        let digest = hex::encode(hasher.finalize());
         let import_file = Self {
             file: RefCell::new(file),
             columns,

@@ -6,7 +6,6 @@ mod screen;
 use clap::Args;
 use uuid::Uuid;
 
-use super::export::to_hex;
 use crate::base::instant::Instant;
 use crate::domain::audit_chain::{AuditChain, AuditChainBreak};
 use crate::error::{Error, ExitStatus, Result};
@@ -245,7 +244,7 @@ impl Verification {
     /// The hash that vouches for the whole log, if that is intact.
     fn last_hash(&self) -> Option<String> {
         let is_whole = self.alteration.is_none() && self.verified.count > 0;
-        is_whole.then(|| to_hex(&self.verified.last_hash))
+        is_whole.then(|| hex::encode(&self.verified.last_hash))
     }
 
     fn broken_record(&self) -> Option<i64> {

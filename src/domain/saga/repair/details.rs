@@ -222,10 +222,7 @@ fn is_unix_time(value: &str) -> bool {
 
 fn digest(text: &str) -> String {
     let digest = Sha256::digest(text.as_bytes());
-    digest[..8]
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect()
+    hex::encode(&digest[..8])
 }
 
 /// Compares two values, and numbers by what they are worth: `12.5` equals `12.50`.

@@ -127,11 +127,7 @@ fn migration_section(migration: &SqlxMigration) -> String {
     } = migration;
     let sql = migration.sql.as_str().trim_end();
     let escaped_description = description.replace('\'', "''");
-    let checksum: String = migration
-        .checksum
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect();
+    let checksum = hex::encode(&migration.checksum);
 
     format!(
         "\n-- Migration {version} ({description})\n\n{sql}\n\n\
