@@ -79,12 +79,12 @@ impl DemoConfig {
 
     /// Writes the file atomically, readable only by its owner.
     fn replace(&self, text: &str) -> io::Result<()> {
-        let temp_path = self
-            .path
-            .with_extension(format!("{}.partial", std::process::id()));
-        ignore_not_found(fs::remove_file(&temp_path))?;
-        files::create_new(&temp_path, FileAccess::Private)?.write_all(text.as_bytes())?;
-        fs::rename(&temp_path, &self.path)
+        let mut file = tempfile::Builder::new().make_in(self.dir(), |path| {
+            files::create_new(path, FileAccess::Private)
+        })?;
+        file.write_all(text.as_bytes())?;
+        file.persist(&self.path)?;
+        Ok(())
     }
 
     /// The database that the user provided, if the demo runs in one.

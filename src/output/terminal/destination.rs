@@ -3,9 +3,11 @@
 //! Symbolic links are followed. Pipes, devices and directories are refused, because they can't be
 //! replaced atomically.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
+
+use tempfile::NamedTempFile;
 
 use crate::error::{Error, ExitStatus, Result};
 use crate::platform::{FileAccess, files};
@@ -13,10 +15,8 @@ use crate::platform::{FileAccess, files};
 /// A temporary file next to its final path. It is removed if dropped unfinished.
 pub struct AtomicFile {
     path: PathBuf,
-    temporary_path: PathBuf,
-    file: BufWriter<File>,
+    file: BufWriter<NamedTempFile>,
     force: bool,
-    is_renamed: bool,
 }
 
 impl AtomicFile {
@@ -36,19 +36,18 @@ impl AtomicFile {
         }
 
         let path = resolve_target(path)?;
-        let mut name = path.file_name().unwrap_or_default().to_owned();
-        name.push(format!(".{}.partial", std::process::id()));
-        let temporary_path = path.with_file_name(name);
-
-        let file = files::create_new(&temporary_path, access)
+        let mut prefix = path.file_name().unwrap_or_default().to_owned();
+        prefix.push(".");
+        let file = tempfile::Builder::new()
+            .prefix(&prefix)
+            .suffix(".partial")
+            .make_in(parent_dir(&path), |path| files::create_new(path, access))
             .map_err(|error| write_error(&path, error))?;
 
         Ok(Self {
             path,
-            temporary_path,
             file: BufWriter::new(file),
             force,
-            is_renamed: false,
         })
     }
 
@@ -59,56 +58,31 @@ impl AtomicFile {
     }
 
     /// Syncs the file to disk and moves it into place.
-    pub fn finish(mut self) -> Result<()> {
-        self.file
-            .flush()
-            .and_then(|()| self.file.get_ref().sync_all())
-            .map_err(|error| write_error(&self.path, error))?;
-
-        if self.force {
-            self.rename_into_place()?;
-
-            // Syncing the directory makes the rename durable. If that fails, the file is still
-            // written.
-            let _ = sync_parent_dir(&self.path);
-            return Ok(());
-        }
-
-        // Unlike a rename, a hard link never replaces a file that appeared in the meantime.
-        match fs::hard_link(&self.temporary_path, &self.path) {
-            Ok(()) => Ok(()),
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-                Err(already_exists_error(&self.path))
+    pub fn finish(self) -> Result<()> {
+        let Self { path, file, force } = self;
+        let persist = || -> io::Result<File> {
+            let file = file.into_inner().map_err(io::IntoInnerError::into_error)?;
+            file.as_file().sync_all()?;
+            if force {
+                Ok(file.persist(&path)?)
+            } else {
+                Ok(file.persist_noclobber(&path)?)
             }
-            Err(_) if self.path.symlink_metadata().is_ok() => Err(already_exists_error(&self.path)),
-            // The file system has no hard links.
-            Err(_) => self.rename_into_place(),
-        }
-    }
+        };
+        persist().map_err(|error| match error.kind() {
+            io::ErrorKind::AlreadyExists => already_exists_error(&path),
+            _ => write_error(&path, error),
+        })?;
 
-    fn rename_into_place(&mut self) -> Result<()> {
-        fs::rename(&self.temporary_path, &self.path)
-            .map_err(|error| write_error(&self.path, error))?;
-        self.is_renamed = true;
+        // Syncing the directory makes the rename durable. If that fails, the file is still written.
+        let _ = File::open(parent_dir(&path)).and_then(|dir| dir.sync_all());
         Ok(())
     }
 }
 
-impl Drop for AtomicFile {
-    fn drop(&mut self) {
-        if !self.is_renamed {
-            // Best effort. A leftover file has only the temporary name.
-            let _ = fs::remove_file(&self.temporary_path);
-        }
-    }
-}
-
-fn sync_parent_dir(path: &Path) -> io::Result<()> {
-    let dir = path
-        .parent()
-        .filter(|dir| !dir.as_os_str().is_empty())
-        .unwrap_or(Path::new("."));
-    File::open(dir)?.sync_all()
+fn parent_dir(path: &Path) -> &Path {
+    let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty());
+    dir.unwrap_or(Path::new("."))
 }
 
 /// Follows symbolic links to the path of the file to write. The file need not exist yet.

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::fs::{self, File};
+use std::fs::File;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
 
@@ -24,7 +24,6 @@ use crate::input::records::{RecordReader, read_error};
 use crate::input::times;
 use crate::input::unicode::{Encoding, utf8_reader};
 use crate::output::terminal::{Console, ProgressIndicator};
-use crate::platform::{FileAccess, files};
 use crate::store::service::dead_letters::copies::DeadLetterColumn;
 
 const BUFFER_BYTES: usize = 256 * 1024;
@@ -174,9 +173,7 @@ pub fn display_name(name: &str) -> &str {
 
 /// Copies the input to an unlinked file, which disappears when the process ends.
 fn temporary_copy(source: &mut dyn Read) -> io::Result<File> {
-    let path = std::env::temp_dir().join(format!("whizbang-import-{}", Uuid::now_v7()));
-    let mut file = files::create_new(&path, FileAccess::Private)?;
-    fs::remove_file(&path)?;
+    let mut file = tempfile::tempfile()?;
 
     // Input without line ends must not fill the disk. UTF-16 takes twice the space.
     let mut chunk = vec![0; BUFFER_BYTES];
