@@ -17,7 +17,7 @@ use super::comments::{
 use super::field_records::{Field, read_field_records};
 use super::limits::{MAX_MESSAGE_BYTES, describe_exceeded_limit};
 use super::pasted::PastedText;
-use super::records::{RecordReader, error_at, read_error};
+use super::records::{RecordReader, error_at};
 use super::report_rows::{ReportLine, has_word, mentions_id};
 use super::table::{MAX_TITLE_LINES, TableHeader, is_same_name};
 use super::unicode::utf8_reader;
@@ -69,8 +69,7 @@ fn read_any_format(
     id_fields: &[&str],
     on_entry: &mut dyn FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
-    let source = utf8_reader(source).map_err(|error| read_error(name, error))?;
-    let source = BufReader::new(PastedText::new(source));
+    let source = BufReader::new(PastedText::new(utf8_reader(source)));
     let mut records = RecordReader::new(name, source, MAX_MESSAGE_BYTES)?;
 
     // The first line that is neither a comment nor a title decides the format. What follows shows

@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use super::blocking::interruptible;
-use super::unicode::{utf8_reader, without_byte_order_mark};
+use super::unicode::decode;
 
 const MIB: usize = 1024 * 1024;
 
@@ -61,16 +61,7 @@ pub fn read_bytes(source: impl Read, limit: usize) -> io::Result<Vec<u8>> {
 /// Like [`read_bytes`], for text. It accepts UTF-16 and a byte-order mark, which programs on Windows
 /// write.
 pub fn read_text(source: impl Read, limit: usize) -> io::Result<String> {
-    let source = interruptible(|| utf8_reader(source))?;
-    let text = String::from_utf8(read_bytes(source, limit)?).map_err(|error| {
-        let offset = error.utf8_error().valid_up_to();
-        let message = format!(
-            "it isn't saved as UTF-8 or UTF-16 (see byte {})",
-            offset + 1
-        );
-        io::Error::new(io::ErrorKind::InvalidData, message)
-    })?;
-    Ok(without_byte_order_mark(&text).to_owned())
+    Ok(decode(&read_bytes(source, limit)?)?.into_owned())
 }
 
 /// Like [`read_text`], for a file.

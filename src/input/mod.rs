@@ -12,7 +12,7 @@ mod field_records;
 pub mod id_list;
 pub mod ids;
 pub mod limits;
-mod pasted;
+pub mod pasted;
 pub mod records;
 mod report_rows;
 pub mod table;

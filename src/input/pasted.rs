@@ -3,8 +3,6 @@
 
 use std::io::{self, BufRead, Cursor, Read};
 
-use super::unicode::BYTE_ORDER_MARK;
-
 const FENCES: [&[u8]; 2] = [b"```", b"~~~"];
 /// The length of the longest language that a fence is expected to name, such as `powershell`.
 const MAX_LANGUAGE_LENGTH: usize = 10;
@@ -67,8 +65,7 @@ fn clean(line: &[u8]) -> impl Iterator<Item = &u8> {
         text = rest;
     }
     for fence in FENCES {
-        let start = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
-        if let Some(rest) = start.trim_ascii_start().strip_prefix(fence) {
+        if let Some(rest) = text.trim_ascii_start().strip_prefix(fence) {
             let is_language =
                 rest.len() <= MAX_LANGUAGE_LENGTH && rest.iter().all(u8::is_ascii_alphabetic);
             text = if is_language { b"" } else { rest };
@@ -89,7 +86,7 @@ mod tests {
     #[test]
     fn fences_and_trailing_spaces_go_but_their_lines_stay() {
         assert_eq!(cleaned("```json \r\n{  \r\n}\r\n```"), "\r\n{\r\n}\r\n");
-        assert_eq!(cleaned("\u{feff}~~~\rid \r~~~\r"), "\rid\r\r");
+        assert_eq!(cleaned("~~~\rid \r~~~\r"), "\rid\r\r");
         assert_eq!(cleaned("```{\"id\": 1}```\n"), "{\"id\": 1}\n");
     }
 

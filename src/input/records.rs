@@ -2,8 +2,10 @@
 
 use std::io::{self, BufRead, Read};
 
+use encoding_rs::Encoding;
+
 use super::limits::describe_exceeded_limit;
-use super::unicode::{BYTE_ORDER_MARK, SAVE_AS_UTF8_HINT};
+use super::unicode::SAVE_AS_UTF8_HINT;
 use crate::base::text::abbreviate;
 use crate::error::{Error, Result};
 
@@ -28,15 +30,12 @@ pub struct RecordReader<R> {
 
 impl<R: BufRead> RecordReader<R> {
     /// `name` identifies the source in error messages. A record of more than `limit` bytes is an
-    /// error.
+    /// error. The first read of `source` must return a whole line, whose ending is then expected.
     pub fn new(name: &str, mut source: R, limit: usize) -> Result<Self> {
         let head = source.fill_buf().map_err(|error| read_error(name, error))?;
         let terminator = detect_terminator(head);
-        let start = if head.starts_with(BYTE_ORDER_MARK) {
-            BYTE_ORDER_MARK.len()
-        } else {
-            0
-        };
+        // An import reads records again by their offsets, so its file keeps the mark of UTF-8.
+        let start = Encoding::for_bom(head).map_or(0, |(_, length)| length);
         source.consume(start);
 
         Ok(Self {
@@ -186,6 +185,12 @@ fn detect_terminator(head: &[u8]) -> u8 {
 
 /// Decodes a record and strips its line ending.
 pub fn text(bytes: &[u8]) -> Result<&str, String> {
+    if bytes.contains(&0) {
+        return Err(format!(
+            "it contains a NUL character, so it isn't text; {SAVE_AS_UTF8_HINT}"
+        ));
+    }
+
     let text = std::str::from_utf8(bytes).map_err(|error| {
         let byte = bytes[error.valid_up_to()];
         format!(
@@ -193,9 +198,6 @@ pub fn text(bytes: &[u8]) -> Result<&str, String> {
              Windows-1252; {SAVE_AS_UTF8_HINT}"
         )
     })?;
-    if text.contains('\0') {
-        return Err("it contains a NUL character".to_owned());
-    }
 
     Ok(text.trim_end_matches(['\r', '\n']))
 }

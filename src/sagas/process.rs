@@ -10,6 +10,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::process::Command;
 
 use crate::base::text::{escape_terminal, first_line};
+use crate::input::unicode::decode;
 use crate::platform::process::{ProcessTree, exit_code};
 use crate::settings::Env;
 
@@ -117,8 +118,8 @@ async fn run_to_end(command: &[String], env: &Env) -> CommandResult {
         Ok(_) if stdout.is_truncated => {
             Err(format!("it printed more than {MAX_STDOUT_BYTES} bytes"))
         }
-        Ok(_) => match String::from_utf8(stdout.bytes) {
-            Ok(text) => Ok(text.trim_start_matches('\u{feff}').to_owned()),
+        Ok(_) => match decode(&stdout.bytes) {
+            Ok(text) => Ok(text.into_owned()),
             Err(_) => Err("its output is not valid UTF-8".to_owned()),
         },
     };

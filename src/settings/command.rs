@@ -13,7 +13,7 @@ use super::mask::{Secret, sanitize};
 use super::origin::Origin;
 use super::variables::COMPLETION_VARIABLE;
 use crate::error::{Error, Result};
-use crate::input::unicode::without_byte_order_mark;
+use crate::input::unicode::decode;
 use crate::platform::process::{ProcessTree, shell_command};
 use crate::platform::terminal::open_keyboard;
 
@@ -133,11 +133,11 @@ impl SecretCommand {
     }
 
     fn parse_output(&self, stdout: &[u8], stderr: &[u8]) -> Result<Secret> {
-        let Ok(output) = std::str::from_utf8(stdout) else {
+        let Ok(output) = decode(stdout) else {
             return Err(self.error("printed invalid UTF-8"));
         };
 
-        match without_byte_order_mark(output).trim() {
+        match output.trim() {
             "" => Err(with_stderr(self.error("printed nothing"), stderr)),
             line if line.contains('\n') => Err(self
                 .error("printed more than one line")

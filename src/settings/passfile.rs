@@ -10,7 +10,7 @@ use super::mask::Secret;
 use super::origin::{Origin, Sourced};
 use super::servers::Host;
 use crate::input::limits::{MAX_SETTINGS_BYTES, read_bytes};
-use crate::input::unicode::{utf8_reader, without_byte_order_mark};
+use crate::input::unicode::utf8_reader;
 use crate::platform::environment::{PASSWORD_FILE, SOCKET_DIRS};
 use crate::platform::files::is_open_to_others;
 
@@ -50,7 +50,7 @@ pub(super) fn find(
         return None;
     }
 
-    let reader = std::fs::File::open(&path).and_then(utf8_reader);
+    let reader = std::fs::File::open(&path).map(utf8_reader);
     let bytes = match reader.and_then(|reader| read_bytes(reader, MAX_SETTINGS_BYTES)) {
         Ok(bytes) => bytes,
         Err(cause) => {
@@ -65,7 +65,6 @@ pub(super) fn find(
     let password = bytes
         .split(|byte| *byte == b'\n')
         .filter_map(|line| std::str::from_utf8(line).ok())
-        .map(without_byte_order_mark)
         .find_map(|line| matching_password(line.trim_end_matches('\r'), login))?;
     Some(Sourced::new(
         Secret::new(password),

@@ -265,3 +265,19 @@ async fn invalid_rules_stop_only_commands_that_need_a_verdict(db: TestDatabase) 
 
     broken(&["poison", "list"]).expect_status(0);
 }
+
+#[suite::test]
+async fn an_error_has_one_verdict_however_it_was_saved() {
+    let error = "System.TimeoutException: The operation has timed out.";
+    let marked = format!("\u{feff}{error}");
+    let classify = |bytes: Vec<u8>| {
+        let command = Whizbang::without_database().args(["classify", "--stdin", "-o", "json"]);
+        command.stdin(bytes).run().json()["data"].clone()
+    };
+
+    let expected = classify(error.into());
+    assert_eq!(expected[0]["verdict"], "retry");
+    let utf16 = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    assert_eq!(classify(utf16), expected);
+    assert_eq!(classify(marked.into()), expected);
+}

@@ -214,7 +214,7 @@ impl ClassifyArgs {
                 Error::new(ExitStatus::Failed, "could not read standard input").because(error)
             })?;
 
-        let text = String::from_utf8_lossy(&bytes);
+        let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
         let error = first_chars(&text, MAX_CHARS_READ);
         let RetryConstraints { deadline, breaker } = self.parse_constraints(context.now())?;
         let case = FailureCase {

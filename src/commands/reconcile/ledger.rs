@@ -1,6 +1,7 @@
 //! Reads a payment provider's report from a CSV file.
 
 use std::fs::File;
+use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -11,6 +12,7 @@ use crate::domain::saga::ledger::ProviderLedger;
 use crate::error::{Error, Result};
 use crate::input::amounts::{AmountColumn, DecimalMark, parse};
 use crate::input::limits::MAX_LEDGER_ROW_BYTES;
+use crate::input::pasted::PastedText;
 use crate::input::records::{RecordReader, error_at, read_error};
 use crate::input::table::TableHeader;
 use crate::input::unicode::utf8_reader;
@@ -115,8 +117,9 @@ impl LedgerFlags {
         amounts: &mut AmountColumn,
     ) -> Result<Vec<LedgerLine>> {
         let source = File::open(path)
-            .and_then(utf8_reader)
+            .map(utf8_reader)
             .map_err(|error| read_error(file_name, error))?;
+        let source = BufReader::new(PastedText::new(source));
         let mut records = RecordReader::new(file_name, source, MAX_LEDGER_ROW_BYTES)?;
 
         let mut required = vec![self.key.as_str(), self.amount.as_str()];

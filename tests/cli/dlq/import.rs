@@ -566,7 +566,7 @@ async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
         with_column(&line, "dead_lettered_at", &json!("03.04.2026 10:00")).into_bytes(),
         [line.as_bytes(), b"{\"a\": \"M\xfcller\"}\n"].concat(),
         format!("[{line}]").into_bytes(),
-        b"PK\x03\x04 and so on".to_vec(),
+        b"PK\x03\x04\x14\0 and so on".to_vec(),
     ] {
         let refused = Whizbang::new(&db)
             .args(["dlq", "import", "-", "--reason", "r", "--yes"])

@@ -116,6 +116,7 @@ async fn a_ledger_reads_the_same_in_every_spreadsheet_format() {
 
     for text in [
         format!("saga_id,amount,currency\n{id},1228.98,EUR\n").into_bytes(),
+        format!("saga_id,amount,currency\r{id},1228.98,EUR\r").into_bytes(),
         format!("saga_id;amount;currency\r\n{id};1228,98;EUR\r\n").into_bytes(),
         format!("\u{feff}\"Saga ID\";\"Amount\";\"Currency\"\r\n\"{id}\";\"1.228,98\";\"EUR\"\r\n")
             .into_bytes(),

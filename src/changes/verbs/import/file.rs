@@ -11,6 +11,7 @@ use std::fs::File;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
 
+use encoding_rs::{Encoding, UTF_8};
 use serde_json::value::RawValue;
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
@@ -22,7 +23,7 @@ use crate::input::blocking::interruptible;
 use crate::input::limits::{MAX_MESSAGE_BYTES, describe_exceeded_limit};
 use crate::input::records::{RecordReader, read_error};
 use crate::input::times;
-use crate::input::unicode::{Encoding, utf8_reader};
+use crate::input::unicode::decode;
 use crate::output::terminal::{Console, ProgressIndicator};
 use crate::store::service::dead_letters::copies::DeadLetterColumn;
 
@@ -140,16 +141,19 @@ fn open_seekable(name: &str, console: &mut Console) -> Result<File> {
     let read_error = |error: io::Error| read_error(display_name(name), error);
     let mut file = open_or_copy(name, console).map_err(read_error)?;
 
-    let mut head = Vec::new();
-    (&file).take(4).read_to_end(&mut head).map_err(read_error)?;
-    file.rewind().map_err(read_error)?;
-
-    match Encoding::detect(&head) {
-        Ok(Encoding::Utf8) => Ok(file),
-        _ => utf8_reader(file)
-            .and_then(|mut text| temporary_copy(&mut text))
-            .map_err(read_error),
+    let mut bytes = Vec::new();
+    (&file)
+        .take(3)
+        .read_to_end(&mut bytes)
+        .map_err(read_error)?;
+    if Encoding::for_bom(&bytes).is_none_or(|(encoding, _)| encoding == UTF_8) {
+        return file.rewind().map(|()| file).map_err(read_error);
     }
+
+    file.read_to_end(&mut bytes).map_err(read_error)?;
+    decode(&bytes)
+        .and_then(|text| temporary_copy(&mut text.as_bytes()))
+        .map_err(read_error)
 }
 
 fn open_or_copy(name: &str, console: &mut Console) -> io::Result<File> {

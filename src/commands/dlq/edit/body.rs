@@ -13,7 +13,6 @@ use crate::base::text::{abbreviate, escape_terminal};
 use crate::domain::envelope::EnvelopeKeys;
 use crate::domain::redact::{REDACTED, find_new_placeholders};
 use crate::error::Error;
-use crate::input::unicode::without_byte_order_mark;
 use crate::invocation::suggest::command;
 
 /// Keys that the output of `dlq show` has outside of the message.
@@ -81,7 +80,6 @@ impl BodyProblem {
 }
 
 pub(super) fn parse_body(text: &str) -> Result<Value, String> {
-    let text = without_byte_order_mark(text);
     let body: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
     if has_nul(&body) {
         Err("a string contains a NUL character".to_owned())
