@@ -5,69 +5,35 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// A decimal number with the digits that it was written with: `12.50` stays `12.50`.
+use rust_decimal::Decimal;
+
+/// A decimal number with the digits that it was written with. `12.50` prints as `12.50`, and equals
+/// `12.5`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Amount {
-    /// The digits as an integer, without the decimal point.
-    digits: i128,
-    /// The number of decimal places.
-    scale: u32,
-}
+pub struct Amount(Decimal);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum InvalidAmount {
-    #[error("not a decimal number")]
-    NotDecimal,
-    #[error("more than 38 digits")]
-    TooLong,
-}
+#[error("not a decimal number of at most 28 digits")]
+pub struct InvalidAmount;
 
 impl Amount {
-    pub const ZERO: Self = Self {
-        digits: 0,
-        scale: 0,
-    };
+    pub const ZERO: Self = Self(Decimal::ZERO);
 
-    /// The sum, with as many decimal places as the more precise of the two. Returns `None` on
-    /// overflow, at about 38 digits.
+    /// The sum, with as many decimal places as the more precise of the two. Returns `None` if that
+    /// takes more than about 28 digits, where `Decimal` would round.
     pub fn checked_add(self, other: Self) -> Option<Self> {
-        let scale = self.scale.max(other.scale);
-        let digits = self
-            .digits_at_scale(scale)?
-            .checked_add(other.digits_at_scale(scale)?)?;
-        Some(Self { digits, scale })
+        let scale = self.0.scale().max(other.0.scale());
+        let mut sum = self.0.checked_add(other.0)?;
+        sum.rescale(scale);
+        (sum.scale() == scale).then_some(Self(sum))
     }
 
-    /// Compares by value: `12.5` equals `12.50`.
-    pub fn eq_by_value(self, other: Self) -> bool {
-        self.normalized() == other.normalized()
-    }
-
-    /// Whether this amount is greater than `other`. Returns `false` if the difference overflows.
     pub fn exceeds(self, other: Self) -> bool {
-        let negated = Self {
-            digits: -other.digits,
-            ..other
-        };
-        self.checked_add(negated).is_some_and(Self::is_positive)
+        self.0 > other.0
     }
 
     pub fn is_positive(self) -> bool {
-        self.digits > 0
-    }
-
-    /// The same value without trailing zeros after the point.
-    fn normalized(mut self) -> Self {
-        while self.scale > 0 && self.digits % 10 == 0 {
-            self.digits /= 10;
-            self.scale -= 1;
-        }
-        self
-    }
-
-    fn digits_at_scale(self, scale: u32) -> Option<i128> {
-        self.digits
-            .checked_mul(10_i128.checked_pow(scale - self.scale)?)
+        self.exceeds(Self::ZERO)
     }
 }
 
@@ -75,39 +41,17 @@ impl FromStr for Amount {
     type Err = InvalidAmount;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let text = text.trim();
-        let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
-        let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
-        let is_all_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
-        let is_empty = whole.is_empty() && fraction.is_empty();
-        if is_empty || !is_all_digits(whole) || !is_all_digits(fraction) {
-            return Err(InvalidAmount::NotDecimal);
+        // `Decimal` would skip underscores.
+        match Decimal::from_str_exact(text.trim()) {
+            Ok(value) if !text.contains('_') => Ok(Self(value)),
+            _ => Err(InvalidAmount),
         }
-
-        let magnitude: i128 = format!("{whole}{fraction}")
-            .parse()
-            .map_err(|_| InvalidAmount::TooLong)?;
-        let digits = if text.starts_with('-') {
-            -magnitude
-        } else {
-            magnitude
-        };
-        let scale = u32::try_from(fraction.len()).map_err(|_| InvalidAmount::TooLong)?;
-        Ok(Self { digits, scale })
     }
 }
 
 impl fmt::Display for Amount {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let scale = self.scale as usize;
-        let digits = format!("{:0>width$}", self.digits.unsigned_abs(), width = scale + 1);
-        let (whole, fraction) = digits.split_at(digits.len() - scale);
-        let sign = if self.digits < 0 { "-" } else { "" };
-        if fraction.is_empty() {
-            write!(f, "{sign}{whole}")
-        } else {
-            write!(f, "{sign}{whole}.{fraction}")
-        }
+        write!(f, "{}", self.0)
     }
 }
 
@@ -127,31 +71,25 @@ mod tests {
             "12.50",
             "-0.05",
             "0.00",
-            "99999999999999999999999999999999999999",
+            "9999999999999999999999999999",
         ] {
             assert_eq!(amount(text).to_string(), text);
         }
 
         assert_eq!(amount("+.5").to_string(), "0.5");
+        assert_eq!(amount("-0.00").to_string(), "0.00");
         assert_eq!(amount("7.").to_string(), "7");
     }
 
     #[test]
     fn invalid_decimals_are_refused() {
         for text in [
-            "", "-", ".", "1e3", "12,50", "NaN", "Infinity", "$5", "1.2.3", "٣",
+            "", "-", ".", "1e3", "12,50", "NaN", "Infinity", "$5", "1.2.3", "1_0", "٣",
         ] {
-            assert_eq!(
-                text.parse::<Amount>(),
-                Err(InvalidAmount::NotDecimal),
-                "{text}"
-            );
+            assert_eq!(text.parse::<Amount>(), Err(InvalidAmount), "{text}");
         }
 
-        assert_eq!(
-            "1".repeat(40).parse::<Amount>(),
-            Err(InvalidAmount::TooLong)
-        );
+        assert_eq!("1".repeat(40).parse::<Amount>(), Err(InvalidAmount));
     }
 
     #[test]
@@ -162,11 +100,7 @@ mod tests {
             ("100", "1", false),
             ("1", "1.01", false),
         ] {
-            assert_eq!(
-                amount(left).eq_by_value(amount(right)),
-                are_equal,
-                "{left} {right}"
-            );
+            assert_eq!(amount(left) == amount(right), are_equal, "{left} {right}");
         }
 
         assert!(amount("0.01").is_positive());
@@ -179,7 +113,9 @@ mod tests {
         let sum = |a: &str, b: &str| amount(a).checked_add(amount(b)).map(|sum| sum.to_string());
         assert_eq!(sum("0.1", "0.2").as_deref(), Some("0.3"));
         assert_eq!(sum("10", "-0.005").as_deref(), Some("9.995"));
-        let max = i128::MAX.to_string();
+        assert_eq!(sum("0.00", "5").as_deref(), Some("5.00"));
+        assert_eq!(sum("-1.5", "1.5").as_deref(), Some("0.0"));
+        let max = Decimal::MAX.to_string();
         assert_eq!(sum(&max, "1"), None);
         assert_eq!(sum(&max, "0.1"), None);
     }
@@ -191,8 +127,8 @@ mod tests {
         }
 
         #[test]
-        fn display_and_parse_round_trip(digits: i64, scale in 0_u32..60) {
-            let original = Amount { digits: digits.into(), scale };
+        fn display_and_parse_round_trip(digits: i64, scale in 0_u32..=28) {
+            let original = Amount(Decimal::new(digits, scale));
             prop_assert_eq!(original.to_string().parse::<Amount>(), Ok(original));
         }
     }

@@ -47,12 +47,11 @@ pub fn parse(text: &str, mark: DecimalMark) -> Result<Amount, InvalidAmount> {
         None => ("", text.strip_prefix('+').unwrap_or(text)),
     };
     let (whole, fraction) = unsigned.split_once(mark.symbol()).unwrap_or((unsigned, ""));
-    let whole =
-        strip_group_separators(whole, mark.other().symbol()).ok_or(InvalidAmount::NotDecimal)?;
+    let whole = strip_group_separators(whole, mark.other().symbol()).ok_or(InvalidAmount)?;
 
     // Allow only digits in the fraction, so that a second sign cannot slip in.
     if !is_all_digits(fraction) {
-        return Err(InvalidAmount::NotDecimal);
+        return Err(InvalidAmount);
     }
 
     format!("{sign}{whole}.{fraction}").parse()
@@ -118,7 +117,7 @@ impl AmountColumn {
                 self.first_comma_line.get_or_insert(line);
             }
             (Ok(with_point), Ok(with_comma)) => {
-                if !with_point.eq_by_value(with_comma) {
+                if with_point != with_comma {
                     self.first_ambiguous
                         .get_or_insert_with(|| (line, text.to_owned()));
                 }
@@ -252,7 +251,7 @@ mod tests {
         ] {
             assert_eq!(
                 parse_column(&[text], None),
-                Err("1: not a decimal number".to_owned()),
+                Err("1: not a decimal number of at most 28 digits".to_owned()),
                 "{text}"
             );
         }
@@ -324,7 +323,7 @@ mod tests {
                 let cents = cents.unsigned_abs();
                 let exact: Amount = format!("{}.{:02}", cents / 100, cents % 100).parse().unwrap();
                 let unsigned: Amount = parsed.trim_start_matches('-').parse().unwrap();
-                prop_assert!(unsigned.eq_by_value(exact), "{} {}", parsed, cents);
+                prop_assert_eq!(unsigned, exact, "{} {}", parsed, cents);
             }
         }
 

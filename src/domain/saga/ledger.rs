@@ -102,8 +102,7 @@ impl ProviderLedger {
     pub fn add(&mut self, line: u64, key: &str, amount: Amount, currency: Option<&str>) {
         // A line may be a total if it equals the sum of the earlier lines, or if its key has no
         // digits.
-        let equals_running_total =
-            self.line_count > 1 && self.total.is_some_and(|total| total.eq_by_value(amount));
+        let equals_running_total = self.line_count > 1 && self.total == Some(amount);
         let has_no_digits = !key.contains(|c: char| c.is_ascii_digit());
         self.line_count += 1;
         self.total = self.total.and_then(|total| total.checked_add(amount));
@@ -217,14 +216,14 @@ impl ReportEntry {
             } else {
                 expected
             };
-            sum.is_some_and(|sum| sum.eq_by_value(expected_sum))
+            *sum == Some(expected_sum)
         });
         let has_saga_currency = self
             .sums
             .keys()
             .any(|currency| !currency_differs(currency, saga));
 
-        sums_agree && (has_saga_currency || expected.eq_by_value(Amount::ZERO))
+        sums_agree && (has_saga_currency || expected == Amount::ZERO)
     }
 
     /// Whether more than the saga's amount was taken. Money in another currency counts only on top
@@ -243,8 +242,7 @@ impl ReportEntry {
         }
 
         own_currency_sum.is_none_or(|own_currency_sum| {
-            own_currency_sum.exceeds(amount)
-                || (has_other_currency && own_currency_sum.eq_by_value(amount))
+            own_currency_sum.exceeds(amount) || (has_other_currency && own_currency_sum == amount)
         })
     }
 

@@ -284,7 +284,7 @@ const AT_RISK_COLUMNS: &[Field<(Option<String>, MoneyAtRisk)>] = &[
     Column::new(
         "amount",
         "total for this currency, as an exact decimal string; null if no amount is known or the \
-         total exceeds 38 digits",
+         total exceeds 28 digits",
     )
     .align_right()
     .with_cell(|(_, money)| known_amount(money).into()),

@@ -229,7 +229,7 @@ fn digest(text: &str) -> String {
 pub(super) fn is_same_value(a: Option<&str>, b: Option<&str>) -> bool {
     let amount = |text: Option<&str>| text?.parse::<Amount>().ok();
     match (amount(a), amount(b)) {
-        (Some(a), Some(b)) => a.eq_by_value(b),
+        (Some(a), Some(b)) => a == b,
         _ => a == b,
     }
 }

@@ -46,7 +46,7 @@ impl RepairFacts {
             .copied()
             .try_fold(Amount::ZERO, Amount::checked_add)?;
 
-        let are_equal = sums.iter().all(|sum| sum.eq_by_value(first));
+        let are_equal = sums.iter().all(|sum| *sum == first);
         Some(if are_equal && !self.is_amount(total) {
             first
         } else {
@@ -59,7 +59,7 @@ impl RepairFacts {
         let captured = self.captured()?;
         let money = format_money(captured, self.currency.as_deref());
         let parts: Vec<Amount> = self.steps_done().filter_map(StepFacts::captured).collect();
-        if parts.iter().all(|part| part.eq_by_value(captured)) {
+        if parts.iter().all(|part| *part == captured) {
             return Some(money);
         }
 
@@ -143,7 +143,7 @@ impl RepairFacts {
 
     fn is_amount(&self, sum: Amount) -> bool {
         let amount = self.amount.as_ref().and_then(|text| text.parse().ok());
-        amount.is_some_and(|amount| sum.eq_by_value(amount))
+        amount == Some(sum)
     }
 }
 
