@@ -32,7 +32,8 @@ use crate::store::{AuditedTx, CommitMode, OperationResult, OperationSpec};
 pub enum PromptPolicy {
     /// Prompt on a terminal, and require `--yes` otherwise.
     Always,
-    /// Prompt on a terminal, but don't require `--yes`, because existing scripts run without it.
+    /// Prompt on a terminal, but don't require `--yes`. This is for changes that touch no
+    /// message.
     OnTerminal,
     /// Never prompt. This is for changes that only stop work.
     Never,
@@ -106,7 +107,7 @@ impl OneStepChange {
         step.spec.operation_id = id;
         step.spec.parameters = operation.parameters.clone();
 
-        // An earlier version recorded the item of a repair only at its end.
+        // A stored repair may lack its item until it ends.
         let mut tally = operation.tally();
         tally.pending = tally.pending.max(1);
         step.items = OneStepItems::Stored(tally);

@@ -248,7 +248,7 @@ pub struct OperationProgress {
 impl OperationProgress {
     /// Whether work remains.
     pub fn is_open(&self) -> bool {
-        // Earlier versions recorded the item of a repair only at its end.
+        // A stored repair may lack its item until it ends.
         self.state.is_open() && (self.pending > 0 || self.is_repair())
     }
 

@@ -113,8 +113,8 @@ impl CollectiveProgress {
 
     /// Clears the `abandoned` marks that inserting an event's dead letter set.
     ///
-    /// `saved` has the rows from before the insert, unless an older version of whizbang made the
-    /// record. Only their marks are used, because the event may have made progress since.
+    /// `saved` has the rows from before the insert, if the record has them.
+    /// Only their marks are used, because the event may have made progress since.
     pub fn clear_abandoned_marks(&mut self, event: Uuid, saved: Option<&[Value]>) {
         let Some(rows) = self.0.get_mut(&event) else {
             return;

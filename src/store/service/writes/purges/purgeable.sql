@@ -1,5 +1,5 @@
--- The finished dead letters among the ids. Excludes those whose envelope or metadata is JSON null, which older versions
--- of this program could not restore.
+-- The finished dead letters among the ids. Excludes those whose envelope or metadata is JSON null, because a saved
+-- row can't tell that from SQL NULL.
 SELECT d.dead_letter_id AS id
 FROM wh_dead_letters AS d
 WHERE d.dead_letter_id = ANY ($ids)
