@@ -46,7 +46,8 @@ impl Runner {
         let service = context
             .store
             .read(async |tx| {
-                tx.capabilities().require_audit_log()?;
+                // It would otherwise end requests that can run after the migration.
+                tx.capabilities().require_current_audit_log()?;
                 Ok(tx.capabilities().service.clone())
             })
             .await?;

@@ -37,7 +37,7 @@ pub(super) fn parse<D: CommandDispatch>(words: &[String], now: Instant) -> Resul
     }
 
     let parsed = D::parse(&with_program_name(words.iter().cloned()), now)
-        .map_err(|error| error.hint("the runner may be an older version of whizbang"))?;
+        .map_err(|error| error.hint("the runner may be another version of whizbang"))?;
     if let Some(command_or_flag) = find_unrequestable(&parsed) {
         return Err(unrequestable_error(command_or_flag));
     }

@@ -23,7 +23,6 @@ use crate::changes::engine::bulk::pace::parse_percent;
 use crate::changes::{self, check_expected, request, warn_about_unused_flags};
 use crate::commands::runbook::report_news;
 use crate::commands::saga::sources::{SagaFlags, SagaSource};
-use crate::domain::change::ChangeAction;
 use crate::domain::change::ItemTally;
 use crate::domain::runbook::StepNews;
 use crate::domain::saga::SagaDefinition;
@@ -346,7 +345,7 @@ fn describe_outage(result: &Reconciliation, prober: Prober, limits: ReconcileLim
 fn require_service(tx: &ReadTx<'_>, apply: bool) -> Result<String> {
     let capabilities = tx.capabilities();
     if apply {
-        capabilities.require_audit_log_for(ChangeAction::Reconcile)?;
+        capabilities.require_current_audit_log()?;
     }
     capabilities.require_audit_log()?;
     Ok(capabilities.service.clone())

@@ -36,7 +36,6 @@ use self::result::AttemptResult;
 pub use self::task::{RepairInitiator, RepairTask};
 use super::probe::Prober;
 use crate::changes::consent::approver;
-use crate::domain::change::ChangeAction;
 use crate::domain::change::ItemOutcome;
 use crate::domain::saga::repair::{RepairKey, RepairState};
 use crate::error::{ExitStatus, Result};
@@ -86,8 +85,7 @@ pub async fn run(
     let (service, is_stored) = context
         .store
         .read(async |tx| {
-            tx.capabilities()
-                .require_audit_log_for(ChangeAction::Compensate)?;
+            tx.capabilities().require_current_audit_log()?;
             let standing = bulk::fetch_standing(tx, id).await?;
             Ok((tx.capabilities().service.clone(), standing.is_some()))
         })

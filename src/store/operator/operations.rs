@@ -290,7 +290,6 @@ pub async fn record_done(
     Ok(())
 }
 
-
 /// Settles an operation, as failed if any of its items has.
 pub(super) async fn settle_by_outcomes(
     tx: &mut AuditedTx<'_>,

@@ -207,6 +207,8 @@ async fn before_the_migration_reads_work_and_only_stops_are_made(fixture: Fixtur
         refused.assert_stderr_contains("migrate run");
     }
     assert_eq!(db.checksum_wh_tables().await, before);
+    let runner = show("runner --once").expect_status(7);
+    runner.assert_stderr_contains("migrate run");
 
     let status = if recorded.migrations.contains(&23) {
         0

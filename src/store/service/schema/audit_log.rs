@@ -48,13 +48,18 @@ impl Capabilities {
         self.require_audit_schema(AuditSchema::Outdated)
     }
 
+    /// Fails unless our schema can guard and record every kind of change.
+    pub fn require_current_audit_log(&self) -> Result<()> {
+        self.require_audit_schema(AuditSchema::Current)
+    }
+
     /// Fails unless our schema can guard and record this kind of change.
     pub fn require_audit_log_for(&self, action: ChangeAction) -> Result<()> {
-        self.require_audit_schema(match action {
+        match action {
             // Only the owner can migrate, and meanwhile anyone must be able to stop a message.
-            ChangeAction::Park | ChangeAction::Hold => AuditSchema::Outdated,
-            _ => AuditSchema::Current,
-        })
+            ChangeAction::Park | ChangeAction::Hold => self.require_audit_log(),
+            _ => self.require_current_audit_log(),
+        }
     }
 
     fn require_audit_schema(&self, oldest: AuditSchema) -> Result<()> {
