@@ -190,6 +190,21 @@ fn the_words_of_other_tools_lead_to_what_was_meant() {
 }
 
 #[suite::test]
+fn a_similar_spelling_never_suggests_another_change() {
+    for (line, hint) in [
+        ("stream release", "`whizbang stream unpark STREAM_ID"),
+        ("stream quarantine", "`whizbang stream park STREAM_ID"),
+        ("release", "mean `whizbang release-lease"),
+        ("stream blocked --stalled", "`--stuck`?"),
+        ("dlq hold --failure-reason", "`--failed-with`?"),
+        ("undo --keep-attempts", "leave it out"),
+    ] {
+        let refused = run(&Vec::from_iter(line.split(' '))).expect_status(2);
+        refused.assert_stderr_contains(hint);
+    }
+}
+
+#[suite::test]
 fn every_global_flag_is_listed() {
     let page = help_page(&["help", "flags"]);
     assert!(page.lines().all(|line| line.chars().count() <= 80));

@@ -6,11 +6,12 @@ use clap::Command;
 use crate::invocation::suggest::command;
 
 /// Flags that people try, each with those of ours that it may mean.
-const FLAGS: [(&str, &[&str]); 6] = [
+const FLAGS: [(&str, &[&str]); 7] = [
     ("-n", &["dry-run", "limit"]),
     ("--all", &["limit"]),
     ("--failure-reason", &["failed-with"]),
     ("--fields", &["columns"]),
+    ("--stalled", &["stuck"]),
     ("--until", &["older-than"]),
     ("--before", &["older-than", "until"]),
 ];
@@ -18,16 +19,21 @@ const REMOVAL_VERBS: [&str; 5] = ["delete", "cancel", "discard", "drop", "remove
 
 /// The hints for a command that `parent` doesn't have. `parent` is `None` at the top level.
 pub(super) fn explain_command(parent: Option<&str>, word: &str) -> Vec<String> {
-    if matches!(word, "handover" | "handoff") {
-        return vec![format!("did you mean {}?", command!("report"))];
+    let meant = match (parent, word) {
+        (_, "handover" | "handoff") => Some(command!("report")),
+        (None, "status") => Some(command!("overview")),
+        (None, "release") => Some(command!("release-lease")),
+        (Some("stream"), "pause" | "quarantine") => Some(command!("stream park STREAM_ID")),
+        (Some("stream"), "resume" | "release") => Some(command!("stream unpark STREAM_ID")),
+        _ => None,
+    };
+    if let Some(meant) = meant {
+        return vec![format!("did you mean {meant}?")];
     }
     if parent.is_none() && word == "ls" {
         let dlq = command!("dlq list");
         let poison = command!("poison list");
         return vec![format!("did you mean {dlq} or {poison}?")];
-    }
-    if parent.is_none() && word == "status" {
-        return vec![format!("did you mean {}?", command!("overview"))];
     }
     if parent.is_none() && matches!(word, "explain" | "why") {
         let find = command!("find ID");
@@ -68,6 +74,9 @@ pub(super) fn explain_flag(command: &Command, line: &str, flag: &str) -> Vec<Str
 
     if matches!(flag, "--json" | "--ndjson" | "--csv") {
         return vec![format!("did you mean `-o {}`?", &flag[2..])];
+    }
+    if flag == "--keep-attempts" && has_flag("reset-attempts") {
+        return vec!["leave it out, because this command keeps the attempts by default".to_owned()];
     }
     if flag == "--force" && has_flag("dry-run") {
         let help = command!("help overrides");

@@ -39,14 +39,14 @@ pub struct DlqExportArgs {
     /// dead letter that matches the filter
     #[arg(value_name = "ID", value_parser = parse_id_argument)]
     ids: Vec<String>,
-    #[command(flatten)]
-    filter: DeadLetterFilterArgs,
     /// Write the export to a new file, or with `-` to standard output
     #[arg(long, value_name = "FILE")]
     to: Option<PathBuf>,
     /// Overwrite the file if it exists
     #[arg(long, requires = "to")]
     force: bool,
+    #[command(flatten)]
+    filter: DeadLetterFilterArgs,
     #[command(flatten)]
     view_reason: ViewReasonArgs,
 }
