@@ -280,4 +280,8 @@ async fn an_error_has_one_verdict_however_it_was_saved() {
     let utf16 = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
     assert_eq!(classify(utf16), expected);
     assert_eq!(classify(marked.into()), expected);
+
+    let unmarked = Vec::from_iter(error.encode_utf16().flat_map(u16::to_le_bytes));
+    let command = Whizbang::without_database().args(["classify", "--stdin"]);
+    command.stdin(unmarked).run().expect_status(2);
 }

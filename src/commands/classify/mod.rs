@@ -25,6 +25,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::ids::{IdArgs, lookup_status, parse_id_argument};
 use crate::flags::named_value::NamedValueParser;
+use crate::input::unicode::SAVE_AS_UTF8_HINT;
 use crate::invocation::suggest::command;
 use crate::output::format::{
     Cell, Column, Field, NestedRows, NextStep, ReportKind, ReportShape, Summary,
@@ -215,6 +216,10 @@ impl ClassifyArgs {
             })?;
 
         let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
+        if text.contains('\0') {
+            return Err(Error::usage("standard input isn't text").hint(SAVE_AS_UTF8_HINT));
+        }
+
         let error = first_chars(&text, MAX_CHARS_READ);
         let RetryConstraints { deadline, breaker } = self.parse_constraints(context.now())?;
         let case = FailureCase {
