@@ -3,8 +3,9 @@
 //! [`run`] is the entry point. A command passes through these modules:
 //!
 //! 1. `cli` parses the arguments, and `session` resolves the settings and connects.
-//! 2. The command, in `commands`, reads `domain` values through `store`. If it changes something,
-//!    it hands a verb to the engine in `changes`, which records the change in the audit log.
+//! 2. The command, in `commands` or in a product such as `sagas`, reads `domain` values through
+//!    `store`. If it changes something, it hands a verb to the engine in `changes`, which records
+//!    the change in the audit log.
 //! 3. `output` formats the report and prints it.
 //! 4. `cli` turns the result into an [`error::ExitStatus`].
 //!
@@ -18,18 +19,20 @@ mod demo;
 mod domain;
 pub mod error;
 mod flags;
-mod health;
 mod input;
 mod invocation;
-mod notify;
+mod jobs;
+mod monitoring;
 mod output;
 mod platform;
+mod report;
 mod reporting;
 mod runner;
 mod sagas;
 mod session;
 mod settings;
 mod store;
+mod triage;
 
 pub use cli::run;
 pub use output::terminal::StandardStreams;
@@ -53,8 +56,8 @@ pub mod testing {
     pub use crate::domain::recovery_policy::{PolicyStep, next_step};
     pub use crate::domain::saga::repair::{RepairKey, SagaRepair};
     pub use crate::domain::scope::ServiceScope;
-    pub use crate::health::checks::CHECKS;
     pub use crate::invocation::suggest::SuggestedCommand;
+    pub use crate::monitoring::health::checks::CHECKS;
     pub use crate::output::format::{Column, ReportOutline, fields_markdown};
     pub use crate::settings::{ConnectionArgs, VARIABLES, resolve};
     pub use crate::store::operator::bulk::Attribution;
@@ -76,7 +79,7 @@ pub mod testing {
 
     /// The names of all metrics.
     pub mod metrics {
-        pub use crate::commands::metrics::names;
+        pub use crate::monitoring::commands::metrics::names;
     }
 
     /// Creates our schema and the stand-alone schema of the service.

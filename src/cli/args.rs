@@ -3,7 +3,6 @@
 use clap::{CommandFactory, Parser, Subcommand};
 
 use crate::cli::help;
-use crate::commands;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
@@ -11,6 +10,7 @@ use crate::invocation::suggest::program_name;
 use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::settings::Env;
+use crate::{commands, demo, jobs, monitoring, report, sagas, triage};
 
 /// Find and fix dead letters and stuck messages in Whizbang services
 #[derive(Debug, Parser)]
@@ -49,7 +49,7 @@ impl Cli {
 )]
 pub enum TopLevelCommand {
     /// Show service health and what needs attention
-    Overview(commands::overview::OverviewArgs),
+    Overview(monitoring::commands::overview::OverviewArgs),
     /// Search by order number, tenant, id or error text
     Find(commands::find::FindArgs),
     /// Inspect messages that fail repeatedly
@@ -58,13 +58,13 @@ pub enum TopLevelCommand {
     /// Explain whether a retry can help a message
     Classify(commands::classify::ClassifyArgs),
     /// Show how many messages are waiting, and why
-    Backlog(commands::backlog::BacklogArgs),
+    Backlog(monitoring::commands::backlog::BacklogArgs),
     /// Run monitoring checks: OK, WARNING, CRITICAL or UNKNOWN
-    Check(commands::check::CheckArgs),
+    Check(monitoring::commands::check::CheckArgs),
     /// Print Prometheus metrics
-    Metrics(commands::metrics::MetricsArgs),
+    Metrics(monitoring::commands::metrics::MetricsArgs),
     /// Open a live incident dashboard, or print samples
-    Watch(commands::watch::WatchArgs),
+    Watch(triage::WatchArgs),
     /// Diagnose, park and unpark streams
     #[command(subcommand)]
     Stream(commands::stream::StreamCommand),
@@ -94,14 +94,14 @@ pub enum TopLevelCommand {
     /// Undo your last change, or a specific one
     Undo(commands::undo::UndoArgs),
     /// Run a sequence of commands from a file, such as a cron job
-    Runbook(commands::runbook::RunbookArgs),
+    Runbook(jobs::RunbookArgs),
     /// Execute changes requested by roles without write access
     Runner(commands::runner::RunnerArgs),
     /// Inspect sagas and repair stuck ones
     #[command(subcommand)]
-    Saga(commands::saga::SagaCommand),
+    Saga(sagas::commands::saga::SagaCommand),
     /// Find and repair work that sagas left incomplete
-    Reconcile(commands::reconcile::ReconcileArgs),
+    Reconcile(sagas::commands::reconcile::ReconcileArgs),
     /// Inspect, apply, resume or cancel bulk changes
     #[command(subcommand)]
     Operation(commands::operation::OperationCommand),
@@ -109,18 +109,18 @@ pub enum TopLevelCommand {
     #[command(subcommand)]
     Audit(commands::audit::AuditCommand),
     /// Write an incident report
-    Report(commands::report::ReportArgs),
+    Report(report::ReportArgs),
     /// List and check invariants (rules that must always be true)
     #[command(subcommand)]
-    Invariant(commands::invariant::InvariantCommand),
+    Invariant(sagas::commands::invariant::InvariantCommand),
     /// Review and resolve invariant violations
     #[command(subcommand)]
-    Finding(commands::finding::FindingCommand),
+    Finding(sagas::commands::finding::FindingCommand),
     /// Manage which changes need approval
     #[command(subcommand)]
     Policy(commands::policy::PolicyCommand),
     /// Diagnose server, connection and service problems
-    Doctor(commands::doctor::DoctorArgs),
+    Doctor(monitoring::commands::doctor::DoctorArgs),
     /// Create or upgrade the schema that stores the audit log
     #[command(subcommand)]
     Migrate(commands::migrate::MigrateCommand),
@@ -134,7 +134,7 @@ pub enum TopLevelCommand {
     /// Print the man page, or write all man pages
     Man(commands::man::ManArgs),
     /// Try whizbang on a local server with a sample incident
-    Demo(commands::demo::DemoArgs),
+    Demo(demo::command::DemoArgs),
     /// Show help for a command, or list all commands
     Help(help::HelpArgs),
 }

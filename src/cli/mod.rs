@@ -24,7 +24,7 @@ use self::short_ids::ShortIds;
 use crate::base::instant::Instant;
 use crate::changes::request;
 use crate::cli::args::{Cli, TopLevelCommand};
-use crate::commands::{check, completions, runbook};
+use crate::commands::completions;
 use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::request::find_unrequestable;
@@ -36,7 +36,9 @@ use crate::invocation::suggest::{
     command, program_name, set_interactive, set_program_name, with_program_name,
 };
 use crate::invocation::{CommandId, Flag, Invocation, unquoted_reason};
-use crate::notify;
+use crate::jobs;
+use crate::monitoring::commands::check;
+use crate::monitoring::notify;
 use crate::output::format::{Format, Layout};
 use crate::output::terminal::{
     Console, OutputFailure, StandardStreams, is_closed_pipe, output_error,
@@ -103,7 +105,7 @@ fn parse_and_run(
     };
 
     let failure_mode = FailureMode::for_command(&command);
-    let is_step = runbook::is_step(&env);
+    let is_step = jobs::is_step(&env);
     // A `password_command` can't prompt on a terminal that the host is drawing on.
     let env = env.with_terminal(streams.stderr_is_terminal && streams.host.is_none());
     let clock = StartClock::from_env(&env);
@@ -123,7 +125,7 @@ fn parse_and_run(
     let mut console = Console::new(streams, layout, globals.output.quiet, colour_notes);
 
     let mut suggested_flags =
-        runbook::inherited_flags(&env).unwrap_or_else(|| globals.connection.for_suggestions());
+        jobs::inherited_flags(&env).unwrap_or_else(|| globals.connection.for_suggestions());
     // Whoever reads what a job has written must not act in its name.
     let is_job = is_step
         || command.invocation.command == CommandId::Runbook
@@ -223,7 +225,7 @@ impl FailureMode {
             }
         };
         if is_step {
-            runbook::report_to_parent(console, error);
+            jobs::report_to_parent(console, error);
         }
         status
     }
@@ -260,7 +262,7 @@ fn execute(
     }
 
     if console.host().is_none() {
-        runbook::stop_with_parent(env);
+        jobs::stop_with_parent(env);
         init_logging(globals.output.verbose);
     }
     // The log already says what the command does, and it would garble the line.
@@ -271,7 +273,7 @@ fn execute(
     let notification = notify_options(&command.args).map(|options| (options, launch.clone()));
     let failure_mode = FailureMode::for_command(&command);
     let passwords = ArgumentPasswords::find(&launch.argv);
-    let is_step = runbook::is_step(env);
+    let is_step = jobs::is_step(env);
     let exits_zero = matches!(&command.args, TopLevelCommand::Check(check) if check.exit_zero);
     let metrics = match &command.args {
         TopLevelCommand::Metrics(metrics) => Some(metrics.clone()),
@@ -362,7 +364,7 @@ fn run_on_database(
 
         let is_dry_run = invocation.has(Flag::DryRun) && !production::runs_steps(invocation);
         let run = async |context: &mut Context<'_>| command.run(context).await;
-        let conclusion = crate::commands::demo::run_beside_worker(context, run).await?;
+        let conclusion = crate::demo::command::run_beside_worker(context, run).await?;
         if is_dry_run {
             production::name_target(context).await;
         }

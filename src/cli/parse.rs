@@ -6,13 +6,13 @@ use clap::{CommandFactory, FromArgMatches};
 
 use crate::cli::args::{Cli, TopLevelCommand};
 use crate::cli::{help, missing_flags};
-use crate::commands::overview::OverviewArgs;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::refuse_recorded_statuses;
 use crate::flags::global::GlobalArgs;
 use crate::flags::view_reason::ViewReasonArgs;
 use crate::invocation::{CommandId, Flag, Invocation};
+use crate::monitoring::commands::overview::OverviewArgs;
 use crate::reporting::partial_reads;
 use crate::reporting::payload_columns::PayloadColumns;
 use crate::session::context::Context;

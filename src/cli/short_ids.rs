@@ -9,13 +9,13 @@ use uuid::Uuid;
 
 use crate::base::ids::{IdSpace, ShortId, parse_uuid};
 use crate::cli::args::Cli;
-use crate::commands::saga::sources::{self, SagaFlags};
 use crate::domain::filter::DeadLetterFilter;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
 use crate::invocation::suggest::command;
 use crate::invocation::{Flag, Invocation};
 use crate::output::format::Format;
+use crate::sagas::commands::saga::sources::{self, SagaFlags};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::groups::{self, GroupDetails};

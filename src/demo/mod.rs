@@ -1,10 +1,10 @@
 //! The demo incident, on a private PostgreSQL server or in an empty database that the user provides.
 //!
-//! This module may use `error`, `settings`, `domain` and the connections and migrations of `store`,
-//! but no command.
+//! `command` is `whizbang demo`. The other modules print nothing, so the tests use them too.
 
 #![cfg_attr(windows, expect(dead_code, reason = "there is no private server"))]
 
+pub mod command;
 pub mod config;
 pub mod database;
 pub mod incident;

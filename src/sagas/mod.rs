@@ -3,6 +3,7 @@
 
 pub mod activity;
 pub mod aftermath;
+pub mod commands;
 pub mod findings;
 pub mod needs;
 pub mod probe;

@@ -13,7 +13,7 @@ const FOUNDATIONS: [&str; 4] = ["error", "base", "platform", "invocation"];
 
 /// The other modules that each module may use, lowest layer first.
 #[rustfmt::skip]
-const MAY_USE: [(&str, &[&str]); 16] = [
+const MAY_USE: [(&str, &[&str]); 18] = [
     ("domain", &[]),
     ("input", &["domain"]),
     ("settings", &["domain", "input"]),
@@ -23,21 +23,48 @@ const MAY_USE: [(&str, &[&str]); 16] = [
     ("session", &["domain", "flags", "input", "output", "settings", "store"]),
     ("reporting", &["domain", "flags", "output", "session", "settings", "store"]),
     ("changes", &["domain", "flags", "input", "output", "session", "settings", "store"]),
-    ("sagas", &["changes", "domain", "flags", "output", "session", "settings", "store"]),
-    ("health", &["domain", "output", "session", "store"]),
-    ("notify", &["changes", "domain", "input", "output", "session", "settings", "store"]),
-    ("demo", &["domain", "settings", "store"]),
     ("commands", &[
-        "changes", "demo", "domain", "flags", "health", "input", "output", "reporting", "sagas",
-        "session", "settings", "store",
+        "changes", "domain", "flags", "input", "output", "reporting", "session", "settings", "store",
     ]),
-    ("runner", &[
-        "changes", "commands", "domain", "flags", "output", "sagas", "session", "settings", "store",
+    ("runner", &["changes", "commands", "domain", "flags", "output", "session", "settings", "store"]),
+    // The products. The modules above are the core.
+    ("jobs", &["changes", "domain", "flags", "input", "output", "session", "settings", "store"]),
+    ("monitoring", &[
+        "changes", "commands", "domain", "flags", "input", "output", "reporting", "session",
+        "settings", "store",
     ]),
+    ("sagas", &[
+        "changes", "commands", "domain", "flags", "input", "jobs", "monitoring", "output",
+        "reporting", "session", "settings", "store",
+    ]),
+    ("report", &[
+        "commands", "domain", "flags", "monitoring", "output", "sagas", "session", "settings", "store",
+    ]),
+    ("triage", &[
+        "changes", "commands", "domain", "flags", "input", "monitoring", "output", "reporting",
+        "sagas", "session", "settings", "store",
+    ]),
+    ("demo", &["domain", "flags", "output", "session", "settings", "store"]),
     ("cli", &[
-        "changes", "commands", "domain", "flags", "notify", "output", "reporting", "runner",
-        "session", "settings", "store",
+        "changes", "commands", "demo", "domain", "flags", "jobs", "monitoring", "output", "report",
+        "reporting", "runner", "sagas", "session", "settings", "store", "triage",
     ]),
+];
+
+/// The only places where the core uses a product. Add none.
+const CORE_USES_PRODUCT: [&str; 9] = [
+    // A repair is an operation, so it is shown, approved, applied and cancelled like any other.
+    "commands/audit/show/screen uses sagas",
+    "commands/operation/apply uses sagas",
+    "commands/operation/cancel uses sagas",
+    "commands/operation/decide uses sagas",
+    "commands/operation/remaining uses sagas",
+    "commands/operation/screen uses sagas",
+    "runner/execute uses sagas",
+    // `--fail-if-new` tells its runbook what it has found.
+    "commands/dlq/list uses jobs",
+    // It describes a circuit breaker's pause in the words of the check.
+    "commands/stream/blocked uses monitoring",
 ];
 
 /// The only modules of `store` that may use `settings`.
@@ -161,7 +188,7 @@ fn named_modules(code: &str) -> BTreeSet<&str> {
 fn only_the_platform_module_depends_on_the_operating_system() {
     // The demo's private server exists only on Unix, and these modules leave it out elsewhere.
     let private_server = ["demo/packages", "demo/private", "demo/server"];
-    let its_parents = ["commands/demo", "demo", "lib"];
+    let its_parents = ["demo/command", "demo", "lib"];
     let specific = Regex::new(r"\bos::|\bnix::|cfg.*\b(unix|windows|target_os)\b").unwrap();
 
     let offenders: Vec<String> = sources()
@@ -191,7 +218,7 @@ fn allowed_modules(module: &str) -> Option<Vec<&'static str>> {
 
 #[test]
 fn dependencies_point_one_way() {
-    let mut wrong = Vec::new();
+    let mut wrong = BTreeSet::new();
     for source in sources() {
         let module = source.module();
         let Some(allowed) = allowed_modules(module) else {
@@ -203,8 +230,10 @@ fn dependencies_point_one_way() {
         };
 
         for named in named_modules(&source.code) {
-            if named != module && !allowed.contains(&named) {
-                wrong.push(format!("{} uses {named}", source.name));
+            // In `use crate::{a, b}`, no name follows. Only `cli` writes that.
+            let is_group = named.is_empty() && module == "cli";
+            if named != module && !is_group && !allowed.contains(&named) {
+                wrong.insert(format!("{} uses {named}", source.name));
             }
         }
 
@@ -213,11 +242,11 @@ fn dependencies_point_one_way() {
             .iter()
             .any(|name| source.name.starts_with(name));
         if module == "store" && uses_settings && !may_use_settings {
-            wrong.push(format!("{} uses settings", source.name));
+            wrong.insert(format!("{} uses settings", source.name));
         }
     }
 
-    assert_eq!(wrong, Vec::<String>::new());
+    assert_eq!(wrong, CORE_USES_PRODUCT.map(str::to_owned).into());
 }
 
 #[test]
@@ -504,7 +533,7 @@ fn sql_is_written_only_in_declarations() {
     let printed = [
         "store/operator/migrate/plan",
         "store/service/schema/privileges",
-        "commands/doctor/",
+        "monitoring/commands/doctor/",
         "domain/index_advice",
     ];
 

@@ -5,11 +5,11 @@ use uuid::Uuid;
 use super::describe::terms::OperationTerms;
 use super::describe::{OperationFacts, approval_line, format_when};
 use crate::base::text::counted;
-use crate::commands::saga::repair_screen;
 use crate::domain::change::ItemResult;
 use crate::error::ExitStatus;
 use crate::invocation::suggest::command;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
+use crate::sagas::commands::saga::repair_screen;
 use crate::store::operator::audit::{AuditedItem, AuditedOperation};
 use crate::store::operator::bulk::OperationProgress;
 

@@ -220,7 +220,7 @@ async fn note_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operatio
 }
 
 /// Like [`fetch_operation`], but fails with a conflict if the operation is not open.
-pub(in crate::commands) async fn fetch_open_operation(
+pub async fn fetch_open_operation(
     context: &mut Context<'_>,
     id: Uuid,
 ) -> Result<OperationProgress> {
@@ -284,10 +284,7 @@ pub(super) fn repeat_warnings(
 }
 
 /// Fetches an operation, or fails if the id is unknown.
-pub(in crate::commands) async fn fetch_operation(
-    context: &mut Context<'_>,
-    id: Uuid,
-) -> Result<OperationProgress> {
+pub async fn fetch_operation(context: &mut Context<'_>, id: Uuid) -> Result<OperationProgress> {
     let progress = context
         .store
         .read_without_service(async |tx| bulk::fetch_operation(tx, id).await)

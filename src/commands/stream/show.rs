@@ -218,7 +218,7 @@ impl CursorKey for EntryKey {
     }
 }
 
-pub(in crate::commands) struct EntryStatus {
+pub struct EntryStatus {
     /// The value of the `state` column, such as `claimable`.
     pub state: String,
     /// `None` if the row is unreadable or gone.
@@ -229,7 +229,7 @@ pub(in crate::commands) struct EntryStatus {
     pub blocks: bool,
 }
 
-pub(in crate::commands) fn entry_status(
+pub fn entry_status(
     entry: &StreamTimelineEntry,
     circumstances: &ServiceCircumstances,
 ) -> EntryStatus {

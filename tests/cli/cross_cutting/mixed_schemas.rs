@@ -115,7 +115,7 @@ const FAILED_CHECK: &str = "could not be checked";
 #[suite::test]
 fn failed_checks_are_recognized_by_their_current_wording() {
     assert!(
-        include_str!("../../../src/commands/doctor/finding.rs")
+        include_str!("../../../src/monitoring/commands/doctor/finding.rs")
             .contains(&format!("\"{FAILED_CHECK}"))
     );
 }

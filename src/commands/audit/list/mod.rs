@@ -232,7 +232,7 @@ fn selected_services(context: &Context<'_>) -> Vec<String> {
 /// Suggests how to continue or cancel an unfinished operation.
 ///
 /// `is_active` means that a process is known to be working on it.
-pub(in crate::commands) fn steps_to_finish(
+pub fn steps_to_finish(
     id: Uuid,
     state: &OperationState,
     is_active: bool,
@@ -293,7 +293,7 @@ fn format_result(row: &AuditedOperation) -> String {
 }
 
 /// Formats an operation's item counts, such as `5 replayed, 3 skipped`.
-pub(in crate::commands) fn format_item_counts(row: &AuditedOperation) -> String {
+pub fn format_item_counts(row: &AuditedOperation) -> String {
     if row.action.is(ChangeAction::Look) {
         return view_log::describe_count(&row.selection);
     }

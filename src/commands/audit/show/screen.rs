@@ -7,10 +7,10 @@ use crate::changes::report::draw_unchanged;
 use crate::commands::audit::list::format_item_counts;
 use crate::commands::operation::describe::terms::OperationTerms;
 use crate::commands::operation::describe::{OperationFacts, approval_line};
-use crate::commands::saga::repair_screen;
 use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::recorded::Recorded;
 use crate::output::format::{Entry, Layout, Mark, Screen, Text, Tone};
+use crate::sagas::commands::saga::repair_screen;
 use crate::store::operator::audit::AuditedOperation;
 
 /// What a change did to each item is spelled out for up to this many messages.

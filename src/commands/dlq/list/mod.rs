@@ -12,7 +12,6 @@ use super::totals;
 use crate::base::ids::IdSpace;
 use crate::base::text::counted;
 use crate::changes::check_exclusions_of_list;
-use crate::commands::runbook::report_news;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::dead_letter_status::{DeadLetterStatus, DeadLetterTotals};
 use crate::domain::filter::DeadLetterFilter;
@@ -25,6 +24,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::command;
+use crate::jobs::report_news;
 use crate::output::format::{
     Cell, Column, ColumnLookup, ColumnSelection, Field, InService, NextStep, PayloadSource,
     ReportKind, ReportShape,

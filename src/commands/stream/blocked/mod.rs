@@ -40,8 +40,8 @@ use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::classes::ClassFilterArgs;
 use crate::flags::filters::{judge_for, with_tenant};
-use crate::health::pauses;
 use crate::invocation::suggest::command;
+use crate::monitoring::health::pauses;
 use crate::output::format::{
     Cell, ColumnLookup, ColumnSelection, InService, NextStep, ReportKind, Summary,
 };

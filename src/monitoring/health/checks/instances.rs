@@ -1,0 +1,65 @@
+//! Checks that the service has live instances, and that one of them may claim work.
+
+use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use crate::domain::check::MeasuredValue;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::service::streams;
+
+pub(in crate::monitoring::health) const CHECK: HealthCheck = HealthCheck {
+    name: CheckName::Instances,
+    measures: &[
+        MeasureDefinition::count("instances", "", "1:", "Live instances."),
+        MeasureDefinition::count(
+            "instances-gone",
+            "",
+            "",
+            "Registered instances that are not alive.",
+        ),
+        MeasureDefinition::count(
+            "instances-all-idle",
+            "",
+            "0",
+            "The number of live instances if none of them may claim work, and otherwise 0.",
+        ),
+    ],
+    prefetch: |tx, _| streams::circumstances_queries(tx).into(),
+    run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
+    let circumstances = cache.circumstances(tx).await?;
+    let instances = &circumstances.instances;
+    let live = instances.iter().filter(|instance| instance.live).count() as i64;
+    let gone = instances.len() as i64 - live;
+
+    // Sessions and advisory locks aren't replicated, so a standby only knows the instances with a
+    // recent heartbeat.
+    if tx.capabilities().is_standby && gone > 0 {
+        let values = [
+            MeasuredValue::at_least(live),
+            MeasuredValue::Unknown,
+            MeasuredValue::from_count(0),
+        ];
+        let message = format!("{live} alive, {gone} unknown because this server is a standby");
+        return Ok(CheckReading::new(values, message, "doctor"));
+    }
+
+    if let Some(problem) = circumstances.diagnose_idle_instances() {
+        let values = [live, gone, problem.count].map(MeasuredValue::from_count);
+        return Ok(CheckReading::from_problem(values, problem));
+    }
+
+    let summary = counted(live, "instance is running", "instances are running");
+    let mut message = format!("{summary}, {gone} gone");
+    for note in circumstances.stopped_instance_notes() {
+        message = format!("{message} ({note})");
+    }
+
+    let reading = CheckReading::new(
+        [live, gone, 0].map(MeasuredValue::from_count),
+        message,
+        "doctor",
+    );
+    Ok(reading.with_advice("no instance is running, so no messages are processed", None))
+}

@@ -1,0 +1,406 @@
+//! `whizbang finding list`: lists the findings of invariant checks, newest first by default.
+//!
+//! This needs only the `whizbang_operator` schema, not a service.
+
+use std::collections::BTreeSet;
+
+use clap::Args;
+use clap::builder::PossibleValuesParser;
+use uuid::Uuid;
+
+use super::recheck::closing_step;
+use crate::base::ids::IdSpace;
+use crate::base::instant::Instant;
+use crate::base::text::counted;
+use crate::domain::finding::{InvariantFinding, STATES};
+use crate::domain::invariant::InvariantSeverity;
+use crate::domain::saga::SagaKey;
+use crate::domain::scope::ServiceScope;
+use crate::domain::sort_order::{TimeOrder, TimePosition};
+use crate::error::{ExitStatus, Result};
+use crate::flags::time::parse_bound;
+use crate::invocation::suggest::command;
+use crate::monitoring::health::saga_counts::SagaCounts;
+use crate::output::format::{
+    Cell, Column, ColumnSelection, Field, InService, NextStep, ReportKind, ReportShape, Tone,
+};
+use crate::reporting::listing::FirstLines;
+use crate::reporting::listing::{self, PageArgs, PageStart};
+use crate::sagas::commands::invariant::details::describe_amount;
+use crate::session::context::Context;
+use crate::store::operator::findings::{self, FindingFilter};
+use crate::store::{DecodedRow, ReadTx};
+
+#[derive(Args, Clone, Debug)]
+#[command(mut_arg("fail_if_found", |arg| arg.help(
+    "Exit with 12 if anything is found, even a closed finding (see --state)"
+)))]
+pub struct FindingListArgs {
+    #[command(flatten)]
+    filter: FindingFilterArgs,
+    /// Sort order, by when the finding was first seen
+    #[arg(
+        long,
+        value_enum,
+        default_value_t,
+        value_name = "ORDER",
+        help_heading = "Page"
+    )]
+    sort: TimeOrder,
+    #[command(flatten)]
+    page: PageArgs,
+}
+
+// All conditions must match. A repeated flag matches any of its values.
+#[derive(Args, Clone, Debug)]
+#[command(next_help_heading = "Filter")]
+struct FindingFilterArgs {
+    /// Only findings for this invariant
+    #[arg(long = "invariant", value_name = "NAME")]
+    invariants: Vec<String>,
+    /// Only findings first seen since this time, such as `12h`
+    #[arg(long, alias = "newer-than", value_name = "TIME|DURATION")]
+    since: Option<String>,
+    /// Only findings first seen before this time
+    #[arg(long, alias = "older-than", value_name = "TIME|DURATION")]
+    until: Option<String>,
+    /// Only findings in this state
+    #[arg(long = "state", value_name = "STATE", value_parser = PossibleValuesParser::new(STATES))]
+    states: Vec<String>,
+    /// Only findings with this severity
+    #[arg(
+        long = "severity",
+        value_name = "SEVERITY",
+        value_parser = PossibleValuesParser::new(
+            InvariantSeverity::ALL.map(InvariantSeverity::name)
+        )
+    )]
+    severities: Vec<String>,
+    /// Only findings for this saga, by name or ID
+    #[arg(long = "saga", value_name = "NAME|ID")]
+    sagas: Vec<String>,
+}
+
+impl FindingListArgs {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        let flags = self.filter;
+        let filter = FindingFilter {
+            services: selected_services(context),
+            invariants: flags.invariants,
+            states: flags.states,
+            severities: flags.severities,
+            sagas: flags.sagas,
+            since: parse_bound("--since", flags.since)?,
+            until: parse_bound("--until", flags.until)?,
+        };
+
+        let sagas = count_sagas(context).await;
+        let mut findings = FindingListing {
+            filter,
+            order: self.sort,
+            reported_sagas: sagas.reported(),
+            postponed_sagas: sagas.postponed,
+            shown: FindingTotals::default(),
+        };
+        let status = listing::run(context, &mut findings, &self.page).await?;
+
+        if context.console.layout().shows_screen() {
+            for note in findings.shown.explain_other_counts() {
+                context.console.note(&note);
+            }
+        }
+
+        let are_all_closed = findings.shown.critical + findings.shown.warnings == 0;
+        if status == ExitStatus::Found && are_all_closed && findings.filter.states.is_empty() {
+            context.console.warn(
+                "the listed findings are closed, but `--fail-if-found` counts them. To leave them \
+                 out, add `--state open`",
+            );
+        }
+        Ok(status)
+    }
+}
+
+/// Finds the sagas that the overview reports. They only affect the notes and the suggestion, so
+/// there are none if they can't be read.
+async fn count_sagas(context: &mut Context<'_>) -> SagaCounts {
+    let definitions = &context.settings.sagas.or_default().value;
+    if definitions.is_empty() || !context.console.layout().shows_screen() {
+        return SagaCounts::default();
+    }
+
+    let finds_postponed = true;
+    let read =
+        async |tx: &mut ReadTx<'_>| SagaCounts::fetch(tx, definitions, finds_postponed).await;
+    context.store.read(read).await.unwrap_or_default()
+}
+
+/// Fetches the newest open findings.
+pub async fn fetch_open(
+    context: &mut Context<'_>,
+    limit: usize,
+) -> Result<FirstLines<InvariantFinding>> {
+    let mut findings = FindingListing {
+        filter: FindingFilter {
+            services: selected_services(context),
+            states: vec!["open".to_owned()],
+            ..FindingFilter::default()
+        },
+        order: TimeOrder::Newest,
+        reported_sagas: BTreeSet::new(),
+        postponed_sagas: BTreeSet::new(),
+        shown: FindingTotals::default(),
+    };
+    listing::fetch_first(&mut context.store, &mut findings, limit).await
+}
+
+/// Returns the services to filter by. An empty list matches every service.
+pub(super) fn selected_services(context: &Context<'_>) -> Vec<String> {
+    match context.store.scope() {
+        ServiceScope::Named(services) => services.clone(),
+        ServiceScope::Only | ServiceScope::All => Vec::new(),
+    }
+}
+
+struct FindingListing {
+    filter: FindingFilter,
+    order: TimeOrder,
+    reported_sagas: BTreeSet<SagaKey>,
+    postponed_sagas: BTreeSet<SagaKey>,
+    shown: FindingTotals,
+}
+
+/// Counts findings. Their amounts are not added up, because several may be about the same money.
+#[derive(Default)]
+struct FindingTotals {
+    /// Open findings that are critical.
+    critical: u64,
+    /// The other open findings.
+    warnings: u64,
+    /// Findings that are closed or resolved.
+    settled: u64,
+    /// Open findings that only say that a saga is overdue.
+    overdue: u64,
+    /// The other open findings that follow from a saga that is reported as stuck.
+    of_stuck_sagas: u64,
+}
+
+impl FindingTotals {
+    /// Says why `check` and the overview count fewer findings.
+    fn explain_other_counts(&self) -> Vec<String> {
+        let mut notes = Vec::new();
+        if self.overdue > 0 {
+            let count = counted(self.overdue, "finding", "findings");
+            notes.push(format!(
+                "`check` and the overview leave out {count} about deadlines, and count stuck sagas \
+                 instead. Only `reconcile` closes those findings."
+            ));
+        }
+        if self.of_stuck_sagas > 0 {
+            let count = counted(self.of_stuck_sagas, "other finding", "other findings");
+            notes.push(format!(
+                "The overview leaves out {count} about sagas that it reports as stuck."
+            ));
+        }
+        notes
+    }
+
+    fn describe(&self) -> String {
+        let open = counted(
+            self.critical + self.warnings,
+            "finding is open",
+            "findings are open",
+        );
+        let open = match (self.critical, self.warnings) {
+            (0, 0) => return "None of these findings is open.".to_owned(),
+            (0, _) => format!("{open}."),
+            (_, 0) => counted(
+                self.critical,
+                "critical finding is open.",
+                "critical findings are open.",
+            ),
+            (critical, _) => format!("{open}, {critical} of them critical."),
+        };
+        match self.settled {
+            0 => open,
+            settled => format!(
+                "{open} {} closed or resolved.",
+                counted(settled, "is", "are")
+            ),
+        }
+    }
+}
+
+/// The time at which a finding was first seen, and its id.
+type FindingCursor = TimePosition<(Instant, Uuid)>;
+
+impl listing::PagedList for FindingListing {
+    type Row = InvariantFinding;
+    type Line = InvariantFinding;
+    type Key = FindingCursor;
+
+    fn kind(&self) -> &'static ReportKind<InService<InvariantFinding>> {
+        &KIND
+    }
+
+    fn needs_service(&self) -> bool {
+        false
+    }
+
+    async fn fetch_page(
+        &mut self,
+        tx: &mut ReadTx<'_>,
+        after: Option<&PageStart<FindingCursor>>,
+        limit: i64,
+        _columns: &ColumnSelection,
+    ) -> Result<Vec<InvariantFinding>> {
+        let after = after.map(|after| *after.key.key());
+        findings::list(tx, &self.filter, self.order, after, limit).await
+    }
+
+    fn key(&self, row: &InvariantFinding) -> FindingCursor {
+        FindingCursor::new(self.order, (row.first_seen_at, row.finding_id))
+    }
+
+    fn matches_sort_order(&self, cursor: &FindingCursor) -> bool {
+        cursor.order() == self.order
+    }
+
+    fn on_row_shown(&mut self, row: &InvariantFinding) {
+        if !row.is_open() {
+            self.shown.settled += 1;
+        } else if row.is_critical() {
+            self.shown.critical += 1;
+        } else {
+            self.shown.warnings += 1;
+        }
+
+        if row.is_open() && row.is_past_deadline() {
+            self.shown.overdue += 1;
+        } else if row.is_open() && row.follows_from(&self.reported_sagas) {
+            self.shown.of_stuck_sagas += 1;
+        }
+    }
+
+    /// Those that the overview counts come first, because it suggests this list for them. The
+    /// critical ones among them go before the warnings.
+    fn urgency(&self, row: &InvariantFinding) -> u8 {
+        if !row.is_open() || row.follows_from(&self.postponed_sagas) {
+            0
+        } else if row.is_past_deadline() || row.follows_from(&self.reported_sagas) {
+            1
+        } else if row.is_critical() {
+            3
+        } else {
+            2
+        }
+    }
+
+    fn headline(&self) -> Option<String> {
+        Some(self.shown.describe())
+    }
+
+    fn next_steps(&self, first: &InvariantFinding, _service: &str) -> Vec<NextStep> {
+        let show = command!("finding show {}", first.finding_id);
+        let show = NextStep::new(&show, "see the details of one finding");
+        std::iter::once(show).chain(closing_step(first)).collect()
+    }
+
+    fn to_line(&self, row: InvariantFinding) -> DecodedRow<InvariantFinding> {
+        DecodedRow::Read(row)
+    }
+}
+
+/// An open finding shows its severity, which no longer matters once it is closed or resolved.
+pub fn status_cell(finding: &InvariantFinding) -> Cell {
+    if !finding.is_open() {
+        return Cell::text(&finding.state).toned(Tone::Muted);
+    }
+
+    let tone = if finding.is_critical() {
+        Tone::Urgent
+    } else {
+        Tone::Warning
+    };
+    Cell::text(&finding.severity).toned(tone)
+}
+
+const TABLE: &[Field<InService<InvariantFinding>>] = &[
+    Column::titled("ID")
+        .short_ids(IdSpace::Findings)
+        .with_cell(|finding| finding.finding_id.into()),
+    Column::titled("Age")
+        .align_right()
+        .medium_priority()
+        .with_cell(|finding| Cell::Age(finding.first_seen_at)),
+    Column::titled("Status").with_cell(|finding| status_cell(finding)),
+    Column::titled("Problem").with_cell(|finding| finding.invariant.clone().into()),
+    Column::titled("Amount")
+        .align_right()
+        .medium_priority()
+        .with_cell(|finding| describe_amount(&finding.details).into()),
+    Column::titled("About")
+        .low_priority()
+        .with_cell(|finding| finding.key.clone().into()),
+];
+
+pub static KIND: ReportKind<InService<InvariantFinding>> = ReportKind {
+    name: "invariant-findings",
+    version: 1,
+    doc: "One finding: an invariant violation and its current state",
+    columns: &[
+        Column::new("finding_id", "finding ID").with_cell(|finding| finding.finding_id.into()),
+        Column::new("invariant", "invariant name")
+            .no_truncate()
+            .with_cell(|finding| finding.invariant.clone().into()),
+        Column::new(
+            "key",
+            "what violated the invariant: a saga, a message or the key returned by the query",
+        )
+        .no_truncate()
+        .with_cell(|finding| finding.key.clone().into()),
+        Column::new(
+            "state",
+            "open, closed (not found by the latest check) or resolved (resolved by an operator and \
+             unchanged since)",
+        )
+        .with_cell(|finding| finding.state.clone().into()),
+        Column::new("severity", "warning or critical")
+            .with_cell(|finding| finding.severity.clone().into()),
+        Column::new("first_seen_at", "when it was first seen")
+            .with_cell(|finding| finding.first_seen_at.into()),
+        Column::new("last_seen_at", "when it was last seen")
+            .with_cell(|finding| finding.last_seen_at.into()),
+        Column::new("saga_id", "the related saga")
+            .with_cell(|finding| finding.saga_id.clone().into()),
+        Column::new("occurrences", "number of checks that found it")
+            .align_right()
+            .with_cell(|finding| finding.occurrences.into()),
+        Column::new("details", "latest details returned by the query")
+            .with_cell(|finding| finding.details.clone().into()),
+        Column::new("service", "service schema")
+            .with_cell(|finding| finding.row.service.clone().into()),
+        Column::new("saga", "name of the saga").with_cell(|finding| finding.saga.clone().into()),
+        Column::new("repair", "compensate, probe-and-complete or human")
+            .with_cell(|finding| finding.repair.clone().into()),
+        Column::new("reopened", "number of times it was reopened")
+            .align_right()
+            .with_cell(|finding| finding.reopened.into()),
+        Column::new("changed_at", "when it entered its current state")
+            .with_cell(|finding| finding.changed_at.into()),
+        Column::new("checked_at", "when it was last checked")
+            .with_cell(|finding| finding.checked_at.into()),
+        Column::new(
+            "needs_approval",
+            "whether resolving it requires approval because money is at risk",
+        )
+        .with_cell(|finding| finding.needs_approval.into()),
+        Column::new("evidence", "evidence provided when it was resolved")
+            .with_cell(|finding| finding.evidence.clone().into()),
+        Column::new("operation_id", "the operation that resolved it")
+            .with_cell(|finding| finding.operation_id.into()),
+    ],
+    id: "finding_id",
+    shape: ReportShape::Table(TABLE),
+    summary: &[],
+};

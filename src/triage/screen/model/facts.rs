@@ -1,0 +1,167 @@
+//! What has to be read about a selection before the screen can say what will work.
+
+use std::collections::BTreeMap;
+
+use uuid::Uuid;
+
+use super::action::ActionKey;
+use super::item::{Item, ListedLetter};
+use super::problem::ProblemId;
+use super::selection::Selection;
+use crate::base::ids::IdSpace;
+use crate::commands::stream::blocked::queue::{
+    at_most_once_row, deliberate_park, is_scheduled_by_application,
+};
+use crate::domain::diagnosis::LaneDiagnosis;
+use crate::domain::error_activity::{ActivitySummary, ErrorActivity};
+use crate::domain::judgement::ErrorCause;
+use crate::output::format::Screen;
+use crate::sagas::commands::saga::list::SagaRow;
+use crate::sagas::commands::saga::show::SagaDetails;
+
+#[derive(Default)]
+pub struct SelectionFacts {
+    /// The preview for each key. A key is missing if the result is unknown.
+    pub previews: BTreeMap<ActionKey, KeyPreview>,
+    /// The causes of the errors with their counts, the most frequent first.
+    pub causes: Vec<(ErrorCause, i64)>,
+    /// Whether the errors of the selected dead letters still occur.
+    pub evidence: Option<ActivitySummary>,
+    pub background: SelectionBackground,
+    /// The latest note on the selected dead letter, if it is the only one and is on hold.
+    pub hold_note: Option<String>,
+    /// The ids in the background that may be abbreviated.
+    pub ids: Vec<(IdSpace, Uuid)>,
+    /// Why some of the facts are missing.
+    pub error: Option<String>,
+}
+
+/// What a key would do, in whole sentences.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum KeyPreview {
+    Works(String),
+    /// It would change only this many of the selected items.
+    WorksOnSome(u64, String),
+    /// It would be refused without a flag that the dialog doesn't offer.
+    NeedsOverride(String),
+    /// It would redo work that a saga no longer expects, so its override is not suggested.
+    SagaIsClosed(String),
+    Refused(String),
+}
+
+impl KeyPreview {
+    pub fn works(&self) -> bool {
+        matches!(self, Self::Works(_) | Self::WorksOnSome(..))
+    }
+
+    pub fn explanation(&self) -> &str {
+        match self {
+            Self::Works(text)
+            | Self::WorksOnSome(_, text)
+            | Self::NeedsOverride(text)
+            | Self::SagaIsClosed(text)
+            | Self::Refused(text) => text,
+        }
+    }
+}
+
+/// The facts that only one kind of selection has.
+#[derive(Default)]
+pub enum SelectionBackground {
+    #[default]
+    None,
+    /// The queue of the selected message's stream.
+    Lane(Box<LaneDiagnosis>),
+    /// The newest dead letters of the selected groups.
+    Members(Vec<ListedLetter>),
+    Saga(Box<SagaRow<SagaDetails>>),
+    /// The screen of the command that shows the selection.
+    Screen(Screen),
+}
+
+impl SelectionFacts {
+    /// The cause, if all the selected errors have the same.
+    pub fn cause(&self) -> Option<ErrorCause> {
+        match self.causes[..] {
+            [(cause, _)] => Some(cause),
+            _ => None,
+        }
+    }
+
+    pub fn activity(&self) -> ErrorActivity {
+        self.evidence.map(|it| it.activity).unwrap_or_default()
+    }
+
+    /// The lane, if its diagnosis is about this message rather than another one in its stream.
+    pub fn lane_led_by(&self, id: Uuid) -> Option<&LaneDiagnosis> {
+        let SelectionBackground::Lane(lane) = &self.background else {
+            return None;
+        };
+        (lane.subject_row()?.message_id == id).then_some(lane)
+    }
+
+    /// Whether the selected saga has done every step, so that compensating it would undo an order
+    /// that succeeded.
+    pub fn is_saga_finished(&self) -> bool {
+        let SelectionBackground::Saga(saga) = &self.background else {
+            return false;
+        };
+        saga.details.completion.as_ref().is_some_and(|steps| {
+            !steps.done.is_empty() && steps.unfinished.is_empty() && steps.unknown.is_empty()
+        })
+    }
+
+    /// Whether a replay is refused because the sagas of the selected dead letters are closed.
+    pub fn are_sagas_closed(&self) -> bool {
+        let replay = self.previews.get(&ActionKey::Run);
+        matches!(replay, Some(KeyPreview::SagaIsClosed(_)))
+    }
+
+    /// The keys that would deal with the selection, the best one first.
+    pub fn preferred_keys(&self, selection: &Selection) -> &'static [ActionKey] {
+        use ActionKey::{Abandon, Approve, Compensate, Pause, Promote, Run};
+
+        let is_transient = self.cause() == Some(ErrorCause::Transient);
+        match (
+            selection.problem.id,
+            selection.items.first().map(|item| &**item),
+        ) {
+            _ if selection.is_about_invariants() => &[Compensate, Run],
+            (ProblemId::OnHold | ProblemId::Promoted | ProblemId::AutomaticRetries, _)
+            | (_, None) => &[],
+            (_, Some(Item::Message(message))) => {
+                let lane = self.lane_led_by(message.row.message_id);
+                match lane.and_then(|lane| lane.remedies.first()) {
+                    _ if message.row.is_rejected_by_broker() && !message.row.is_parked() => {
+                        &[Pause]
+                    }
+                    // Whoever parked it has to agree first.
+                    _ if lane.and_then(deliberate_park).is_some() => &[],
+                    _ if lane.and_then(at_most_once_row).is_some() => &[],
+                    _ if lane
+                        .is_some_and(|it| it.is_paused() || is_scheduled_by_application(it)) =>
+                    {
+                        &[]
+                    }
+                    Some(best) if best.name == "park" => &[Pause, Promote],
+                    Some(best) if best.name == "retry" => &[Run, Promote],
+                    _ if message.row.tries() == 0 && lane.is_none() => &[],
+                    None if is_transient => &[Run, Promote],
+                    _ => &[Promote],
+                }
+            }
+            (_, Some(Item::DeadLetter(_) | Item::Group(_))) => match self.cause() {
+                Some(cause) if self.activity().favors_replay(cause) => &[Run, Pause],
+                Some(ErrorCause::Rejected) => &[Abandon, Pause],
+                Some(ErrorCause::NeedsAFix | ErrorCause::CheckFirst) => &[Pause],
+                Some(ErrorCause::Transient | ErrorCause::Unknown) | None => &[],
+            },
+            (_, Some(Item::Saga(saga))) if saga.waits_for_message() || self.is_saga_finished() => {
+                &[]
+            }
+            (_, Some(Item::Saga(_))) => &[Compensate],
+            (_, Some(Item::Operation(_))) => &[Approve, Run],
+            (_, Some(Item::Finding(_) | Item::Change(_))) => &[],
+        }
+    }
+}
