@@ -1,7 +1,7 @@
 //! Checks the source code: which modules may use which, where SQL is kept, and what comments refer
 //! to. Rules that Clippy can check are in Cargo.toml and clippy.toml instead.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -718,4 +718,55 @@ fn comments_name_only_files_that_exist() {
     }
 
     assert_eq!(missing, Vec::<String>::new());
+}
+
+/// How many lines of Rust and SQL each folder may have, without comments, blank lines and tests.
+/// Raising a budget takes a commit of its own that says why.
+const LINE_BUDGETS: [(&str, usize); 21] = [
+    ("base", 2_000),
+    ("changes", 22_900),
+    ("cli", 2_600),
+    ("commands", 22_800),
+    ("demo", 3_700),
+    ("domain", 24_900),
+    ("flags", 1_100),
+    ("input", 1_800),
+    ("invocation", 1_500),
+    ("jobs", 1_700),
+    ("monitoring", 10_500),
+    ("output", 4_700),
+    ("platform", 600),
+    ("report", 3_000),
+    ("reporting", 1_800),
+    ("runner", 1_000),
+    ("sagas", 12_200),
+    ("session", 1_500),
+    ("settings", 8_200),
+    ("store", 36_900),
+    ("triage", 8_000),
+];
+
+#[test]
+fn each_folder_stays_within_its_budget() {
+    let count_lines = |code: &str| {
+        let lines = code.lines().map(str::trim);
+        lines
+            .filter(|line| !line.is_empty() && !line.starts_with("--"))
+            .count()
+    };
+    let sql = files(&root(), "sql").into_iter().map(|path| Source {
+        name: path.strip_prefix(root()).unwrap().display().to_string(),
+        code: fs::read_to_string(&path).unwrap(),
+    });
+
+    let mut sizes: BTreeMap<String, usize> = BTreeMap::new();
+    for source in sources().into_iter().chain(sql) {
+        if root().join(source.module()).is_dir() {
+            *sizes.entry(source.module().to_owned()).or_default() += count_lines(&source.code);
+        }
+    }
+
+    let budgets = BTreeMap::from(LINE_BUDGETS);
+    sizes.retain(|folder, size| budgets.get(folder.as_str()).is_none_or(|max| *size > *max));
+    assert_eq!(sizes, BTreeMap::new(), "these folders exceed LINE_BUDGETS");
 }
