@@ -260,7 +260,7 @@ async fn only_the_owner_applies_a_pending_security_migration() {
     let items = query_as_role(&operator, items_sql).await;
 
     let check = run(&operator, "orders", "check audit-chain").expect_status(0);
-    check.assert_stderr_contains("migrate run");
+    check.assert_stdout_contains("migrate run");
     let refused = run(&operator, "orders", "migrate run --yes").expect_status(9);
     refused.assert_stderr_contains("only the owner");
 
@@ -269,5 +269,5 @@ async fn only_the_owner_applies_a_pending_security_migration() {
     assert_eq!(query_as_role(&operator, items_sql).await, items);
     run(&operator, "orders", "audit verify").expect_status(0);
     let check = run(&operator, "orders", "check audit-chain").expect_status(0);
-    assert!(!check.stderr.contains("migrate"), "{check:?}");
+    assert!(!check.stdout.contains("migrate"), "{check:?}");
 }

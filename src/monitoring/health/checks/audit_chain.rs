@@ -28,6 +28,17 @@ pub(in crate::monitoring::health) const CHECK: HealthCheck = HealthCheck {
 
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
     tx.capabilities().forbid_hidden_audit_log()?;
+    let mut reading = verify_tail(tx).await?;
+
+    // A monitor doesn't read the warning on standard error. The state stays as it is, or an upgrade
+    // of whizbang would page somebody.
+    if tx.capabilities().require_current_audit_log().is_err() {
+        reading.message += ". Most changes and jobs are refused until the owner runs `migrate run`";
+    }
+    Ok(reading)
+}
+
+async fn verify_tail(tx: &mut ReadTx<'_>) -> Result<CheckReading> {
     let Some((head, records)) = audit::fetch_tail(tx, TAIL_LENGTH).await? else {
         return Ok(broken_reading(
             "the head of the audit chain is missing".to_owned(),
