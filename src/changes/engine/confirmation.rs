@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use super::agreement::Consent;
 use super::read_preview::{ListedItems, ServicePreview};
-use super::{ChangeRun, declined, interference};
+use super::{ChangeRun, declined, interference, refusal};
 use crate::changes::consent::approver::ApprovalNeed;
 use crate::changes::consent::prompt::{self, ConfirmationQuestion, RiskAnswer};
 use crate::changes::engine::preview::Preview;
@@ -58,6 +58,7 @@ impl ChangeRun<'_> {
         let must_ask = prompt::must_ask(context, &question, self.flags.yes)?;
         if question.ready_count == 0 && (self.needs_reason || self.needs_plan(items.count())) {
             preview_screen::show_refusal(context.console, action, &preview)?;
+            refusal::suggest_explanation(context, &preview.items);
             let status = match preview.member_count {
                 0 => context.list_exit_status(0),
                 _ => ExitStatus::Conflict,

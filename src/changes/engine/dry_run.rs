@@ -224,7 +224,7 @@ impl ChangeRun<'_> {
     }
 
     /// Returns the id of the item that a word of the command line names by its last digits.
-    pub(super) fn complete_id(&self, word: &str) -> Option<String> {
+    fn complete_id(&self, word: &str) -> Option<String> {
         let mut ids = self
             .named_ids
             .into_iter()

@@ -171,7 +171,6 @@ pub async fn run(
     )
     .await?;
 
-    let is_own_run = matches!(mode, RunMode::AskAndApply);
     context.console.mark_change_start();
     let result = match mode {
         RunMode::DryRun => change.dry_run(context).await,
@@ -191,10 +190,6 @@ pub async fn run(
         .survey
         .print_notes(context.console, &change.selected.members);
     change.explain_lack_of_matches(context).await;
-    if is_own_run && matches!(&result, Ok(conclusion) if conclusion.status == ExitStatus::Conflict)
-    {
-        change.suggest_after_refusal(context).await;
-    }
 
     // A script must not take a filter that has met only stops for one that had nothing to do.
     let has_only_stops = change.match_count.get() == Some(0) && change.survey.no_ops.has_stops();
@@ -499,6 +494,9 @@ impl<'a> ChangeRun<'a> {
         } else {
             context.list_exit_status(0)
         };
+        if exit_status == ExitStatus::Conflict {
+            refusal::suggest_explanation(context, &result.outcomes);
+        }
         Ok(conclusion.with_status(exit_status))
     }
 

@@ -6,7 +6,6 @@
 use uuid::Uuid;
 
 use super::ChangeRun;
-use super::any_verb::AnyVerb;
 use crate::changes::engine::preview::PreviewDetail;
 use crate::changes::engine::preview::{Preview, PreviewOptions};
 use crate::changes::engine::trial::Trial;
@@ -87,31 +86,6 @@ impl<'a> ChangeRun<'a> {
         } else {
             PreviewDetail::PlanGroups
         }
-    }
-
-    /// Counts what `verb` would do with the items, with or without a prompt.
-    pub(super) async fn read_counts(
-        &self,
-        context: &mut Context<'_>,
-        items: &ListedItems<'_>,
-        verb: &dyn AnyVerb,
-        will_prompt: bool,
-    ) -> Result<Preview> {
-        let options = PreviewOptions {
-            overrides: &verb.overrides(),
-            guards: &self.guards,
-            trial: &Trial::default(),
-            will_prompt,
-            detail: PreviewDetail::Nothing,
-        };
-        let progress = self.start_progress(context);
-        let read = async |tx: &mut ReadTx<'_>| match items {
-            ListedItems::Named(ids) => Preview::for_ids(tx, verb, ids, &options).await,
-            ListedItems::Selected(members) => {
-                Preview::for_members(tx, verb, members, 0, &options, &progress).await
-            }
-        };
-        context.store.read(read).await
     }
 
     /// Checks every member, instead of a sample.

@@ -139,19 +139,6 @@ impl DeadLetterQueues {
         self.locations.get(&dead_letter_id).map(|&(_, index)| index)
     }
 
-    /// The open dead letters that have to be replayed with this one or before it, in their order.
-    pub fn earlier(&self, dead_letter_id: Uuid) -> Vec<Uuid> {
-        let Some(&(queue, index)) = self.locations.get(&dead_letter_id) else {
-            return Vec::new();
-        };
-        let letters = &self.queues[queue];
-        letters[..index]
-            .iter()
-            .filter(|other| other.must_precede(&letters[index], RequeueTime::Now))
-            .map(|other| other.dead_letter_id)
-            .collect()
-    }
-
     /// Objects if the message would overtake an earlier one.
     ///
     /// The objection no longer applies if the change also requeues the nearest earlier message,

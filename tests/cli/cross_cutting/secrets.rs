@@ -223,14 +223,12 @@ async fn a_dump_has_no_secret_of_an_erased_stream(db: TestDatabase) {
 
 #[suite::test(era(EPlus))]
 async fn a_suggested_command_keeps_the_values_of_its_filter(db: TestDatabase) {
-    db.insert(DeadLetter::outbox().error(ERROR)).await;
-    let run = |line: &str| {
-        let program = Whizbang::new(&db).env("WHIZBANG_REASON", "r");
-        program.args(line.split(' ')).run()
-    };
+    db.insert(DeadLetter::outbox().needs_decision().error(ERROR))
+        .await;
+    let run = |line: &str| Whizbang::new(&db).args(line.split(' ')).run();
 
-    let refused = run("replay --error-contains mauve3@example.com --yes").expect_status(6);
-    refused.assert_stderr_contains("--error-contains 'mauve3@example.com' --yes --allow");
+    let groups = run("dlq groups --error-contains mauve3@example.com").expect_status(0);
+    groups.assert_stderr_contains("--error-contains 'mauve3@example.com'");
     run("dlq list --error-contains Password=[redacted]").assert_stderr_contains("Leave out");
 }
 

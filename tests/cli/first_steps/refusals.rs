@@ -1,19 +1,11 @@
-//! A refusal names everything that is missing, and ends with a command that works.
+//! A refusal names everything that is missing, and links to the screen that explains it.
 
 use uuid::Uuid;
 
 use super::{change, insert_failing, read};
-use crate::support::command::{Output, Whizbang};
+use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
-
-/// Runs the last command that was suggested.
-#[track_caller]
-fn follow_last_step(db: &TestDatabase, refusal: &Output) -> Output {
-    let step = refusal.stderr.lines().last().unwrap();
-    let (_, line) = step.split_once("whizbang ").unwrap();
-    read(db, line.split("  ").next().unwrap())
-}
 
 /// Promotes three messages of one stream.
 async fn promote_stream(db: &TestDatabase) -> Vec<Uuid> {
@@ -43,19 +35,17 @@ async fn an_error_names_all_the_flags_that_a_script_lacks(db: TestDatabase) {
 }
 
 #[suite::test(any_era)]
-async fn a_refused_replay_ends_with_the_command_that_includes_earlier_messages(db: TestDatabase) {
+async fn a_refused_replay_links_to_the_earlier_message_and_its_stream(db: TestDatabase) {
     let messages = promote_stream(&db).await;
 
     let refusal = change(&db, &format!("replay {} --max-items 1", messages[1])).expect_status(6);
-    let preview = read(&db, refusal.next_steps()[0]).expect_status(0);
-    preview.assert_stdout_contains("promoted by");
     Screens::new().add(&refusal);
-    follow_last_step(&db, &refusal).expect_status(0);
 
-    let queued: Vec<Uuid> = db
-        .scalar("SELECT array_agg(message_id ORDER BY created_at) FROM wh_outbox")
-        .await;
-    assert_eq!(queued, messages[..2]);
+    let [earlier, stream] = refusal.next_steps()[..] else {
+        panic!("{refusal:#?}")
+    };
+    read(&db, earlier).assert_stdout_contains(&messages[0].to_string());
+    read(&db, stream).assert_stderr_contains("3 matched");
 }
 
 #[suite::test(any_era)]
@@ -63,22 +53,25 @@ async fn a_suggestion_never_replays_a_message_that_is_on_hold(db: TestDatabase) 
     let messages = promote_stream(&db).await;
     change(&db, &format!("dlq hold {} --actor hana", messages[0])).expect_status(0);
 
-    for message in [messages[0], messages[2]] {
+    for message in [messages[0], messages[1]] {
         let refusal = change(&db, &format!("replay {message}")).expect_status(6);
-        let [step] = refusal.next_steps()[..] else {
-            panic!("{refusal:#?}")
-        };
+        let step = refusal.next_steps()[0];
         assert!(step.starts_with("dlq show "), "{step}");
         read(&db, step).assert_stdout_contains("hana");
     }
 }
 
 #[suite::test(any_era)]
-async fn a_refusal_of_piped_ids_ends_with_a_command_that_has_them(db: TestDatabase) {
+async fn a_refusal_names_its_flag_but_suggests_no_override(db: TestDatabase) {
     let first = promote_stream(&db).await[0];
 
     let replay = Whizbang::new(&db).args(["replay", "-", "--reason", "test", "--yes"]);
     let refusal = replay.stdin(format!("{first}\n")).run().expect_status(6);
     Screens::new().add(&refusal);
-    follow_last_step(&db, &refusal).expect_status(0);
+    refusal.assert_stdout_contains("--allow-");
+
+    let [show] = refusal.next_steps()[..] else {
+        panic!("{refusal:#?}")
+    };
+    read(&db, show).expect_status(0);
 }

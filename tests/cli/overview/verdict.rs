@@ -133,18 +133,16 @@ async fn a_migration_that_waits_for_a_backup_is_reported(db: TestDatabase) {
 }
 
 #[suite::test(any_era)]
-async fn a_refused_retry_offers_an_override_only_for_an_own_park(db: TestDatabase) {
+async fn a_refused_retry_links_to_the_park(db: TestDatabase) {
     let id = db.insert(Row::outbox().failed(TIMEOUT).attempts(11)).await;
     run(&db, &format!("park {id} --actor maria --reason r --yes")).expect_status(0);
 
-    for (actor, is_offered) in [("maria", true), ("tom", false)] {
+    for actor in ["maria", "tom"] {
         let refusal = run(&db, &format!("retry {id} --actor {actor} --reason r --yes"));
-        let steps = refusal.next_steps().join("\n");
-        assert_eq!(
-            steps.contains("--reset-attempts"),
-            is_offered,
-            "{refusal:#?}"
-        );
+        let [show] = refusal.next_steps()[..] else {
+            panic!("{refusal:#?}")
+        };
+        run(&db, show).assert_stdout_contains("maria");
     }
 }
 

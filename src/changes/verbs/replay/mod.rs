@@ -17,6 +17,6 @@ mod waves;
 pub use edit::{EditVerb, object_to_uneditable};
 pub use left_behind::warn_about_left_behind;
 pub use options::{DEFAULT_MAX_INCARNATIONS, ReplayOptions, WavesFlag};
-pub use order::{StreamOrder, find_earlier_letters};
+pub use order::StreamOrder;
 pub use preview::{ReplayPreview, preview_replays};
 pub use verb::{ReplayVerb, from_plan};

@@ -228,16 +228,6 @@ impl StreamOrder {
     }
 }
 
-/// Finds the other open dead letters that precede these in their streams, the earliest first.
-pub async fn find_earlier_letters(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Uuid>> {
-    let candidates = replay_owners::find(tx, ids).await?;
-    let order = StreamOrder::read(tx, &candidates, ids).await?;
-
-    let mut seen = BTreeSet::from_iter(ids.iter().copied());
-    let earlier = ids.iter().flat_map(|&id| order.queues.earlier(id));
-    Ok(earlier.filter(|&id| seen.insert(id)).collect())
-}
-
 /// Picks the wanted dead letters from the candidates, which also include the other dead letters of
 /// each message.
 fn select_dead_letters(
