@@ -12,7 +12,9 @@ FROM wh_inbox WHERE processed_at IS NULL;
 SELECT count(*) FILTER (WHERE instance_id IS NULL AND scheduled_for IS NULL), count(*) FILTER (WHERE lease_expiry > now()),
        count(*) FILTER (WHERE scheduled_for > now()), count(*) FILTER (WHERE (status & 32768) = 32768), count(*) FILTER (WHERE attempts >= 10), min(created_at)
 FROM wh_perspective_events WHERE processed_at IS NULL;
-SELECT recovery_status, count(*) FROM wh_dead_letters GROUP BY 1;
+SELECT CASE WHEN recovery_status = 0 AND recovery_attempts >= coalesce(('{3,3,0,0,1,5,0,3}'::int[])[failure_reason], 1) THEN 2
+            ELSE recovery_status END, count(*)
+FROM wh_dead_letters GROUP BY 1;
 SELECT count(*) OVER (), blocked.* FROM (
     SELECT h.stream_id, h.since, count(*) AS followers, min(w.created_at) AS oldest
     FROM (SELECT stream_id, min(created_at) AS since FROM wh_outbox
