@@ -16,7 +16,7 @@ use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::verbs::work_rows::unpark::UnparkVerb;
 use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
-use crate::error::Result;
+use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
@@ -76,6 +76,13 @@ impl StreamUnparkArgs {
                 &command!("stream blocked {stream}"),
                 "see who has parked them",
             );
+            // Otherwise some were skipped, and the result has said what those need.
+            if conclusion.status == ExitStatus::Ok {
+                context.suggest(
+                    &command!("unpark --stream {stream}"),
+                    "also unpark those that were parked by id",
+                );
+            }
         }
         Ok(conclusion)
     }

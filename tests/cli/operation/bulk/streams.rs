@@ -11,6 +11,7 @@ use crate::support::data::{DeadLetter, PERSPECTIVE, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::worker::{RowOutcome, Worker};
 
 /// Inserts a stream with six outbox rows (the third is stuck), six projection rows and two inbox
@@ -409,4 +410,24 @@ async fn a_separately_parked_row_stays_parked(db: TestDatabase) {
         (totals(&freed), count_parked(&db).await),
         ([13, 13, 0, 0, 0], 1)
     );
+}
+
+#[suite::test(era(EPlus))]
+async fn a_stream_that_a_colleague_parked_by_id_has_a_way_forward(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let stream = Uuid::now_v7();
+    let head = db.insert(Row::outbox().stream(stream)).await;
+    let run = |line: &str| {
+        let flags = ["--reason", "r", "--yes"];
+        Whizbang::new(&db).args(line.split(' ')).args(flags).run()
+    };
+    run(&format!("park {head} --actor maria")).expect_status(0);
+
+    screens.add(&run(&format!("stream unpark {stream} --actor ada")).expect_status(0));
+    let unpark = format!("unpark --stream {stream} --actor ada");
+    screens.add(&run(&unpark));
+    assert_eq!(count_parked(&db).await, 1);
+
+    run(&format!("{unpark} --include-postponed")).expect_status(0);
+    assert_eq!(count_parked(&db).await, 0);
 }
