@@ -5,6 +5,7 @@ pub mod columns;
 pub mod error_cells;
 pub mod error_excerpt;
 pub mod histogram;
+pub mod lanes;
 pub mod listing;
 pub mod other_ids;
 pub mod partial_reads;

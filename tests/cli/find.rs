@@ -166,15 +166,9 @@ async fn the_suggested_command_is_accepted(db: TestDatabase) {
             .filter_map(Value::as_str);
         let commands: Vec<&str> = next.filter(|line| line.starts_with("whizbang ")).collect();
         assert!(!commands.is_empty(), "{text}");
-        assert_eq!(
-            commands.iter().any(|line| line.contains("replay")),
-            ["a 1", "a 2"].contains(&text),
-            "{text}: {commands:?}"
-        );
 
         for command in commands {
-            let line = command.replace("--reason '..'", "--reason test --yes");
-            let words = shell_words(&line);
+            let words = shell_words(command);
             let output = run(
                 &db,
                 &words[1..].iter().map(String::as_str).collect::<Vec<_>>(),
@@ -189,19 +183,17 @@ async fn the_suggested_command_is_accepted(db: TestDatabase) {
 }
 
 #[suite::test(quick, any_era)]
-async fn the_first_command_frees_an_order_that_is_stuck(db: TestDatabase) {
-    let mut screens = Screens::new();
+async fn the_first_command_explains_an_order_that_is_stuck(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
-    let head = db
-        .insert(
-            Row::outbox()
-                .stream(stream)
-                .at("-1h")
-                .body(order_body("SO-7"))
-                .parked(),
-        )
-        .await;
+    db.insert(
+        Row::outbox()
+            .stream(stream)
+            .at("-1h")
+            .body(order_body("SO-7"))
+            .parked(),
+    )
+    .await;
 
     for _ in 0..2 {
         db.insert(Row::outbox().stream(stream).body(order_body("SO-7")))
@@ -211,25 +203,29 @@ async fn the_first_command_frees_an_order_that_is_stuck(db: TestDatabase) {
     }
 
     for text in ["SO-7", "so-"] {
-        let output = run_find(&db, &[text]);
-        let report = output.json();
-        let next: Vec<&str> = report["data"][0]["next"]
-            .as_array()
-            .unwrap()
-            .iter()
-            .filter_map(Value::as_str)
-            .collect();
-        screens.add_field(&output, "/data/0/next/0");
-
-        let command = next
-            .iter()
-            .find(|line| line.starts_with("whizbang "))
-            .unwrap();
-        assert!(
-            command.starts_with(&format!("whizbang retry {head}")),
-            "{text}: {next:?}"
-        );
+        let explain = format!("whizbang stream blocked {stream}");
+        assert_eq!(find_rows(&db, &[text])[0]["next"], json!([explain]));
     }
+}
+
+#[suite::test(era(EPlus))]
+async fn a_rejected_publish_ahead_of_a_match_is_warned_of(db: TestDatabase) {
+    let mut screens = Screens::new();
+    db.insert(Row::live_instance()).await;
+    let stream = Uuid::now_v7();
+    let error = "AMQP close-reason, initiated by Peer, code=404, text='NOT_FOUND - no exchange', \
+                 classId=60, methodId=40";
+    let head = Row::outbox().stream(stream).at("-9m").failed(error);
+    db.insert(head.scheduled_in("4m")).await;
+    db.insert(
+        Row::outbox()
+            .stream(stream)
+            .at("-8m")
+            .body(order_body("SO-7")),
+    )
+    .await;
+
+    screens.add(&run(&db, &["find", "SO-7"]));
 }
 
 /// Splits a line as a shell would. Supports single quotes only.
@@ -327,7 +323,7 @@ async fn a_text_is_found_behind_many_rows_that_lack_it(db: TestDatabase) {
 }
 
 #[suite::test]
-async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
+async fn the_message_of_a_tenant_that_fails_most_is_linked() {
     for row in [Row::outbox, Row::inbox] {
         let db = TestDatabase::new(Era::C).await;
         db.insert(Row::live_instance()).await;
@@ -360,7 +356,7 @@ async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
             .filter_map(Value::as_str);
         let command = next.find(|line| line.starts_with("whizbang ")).unwrap();
         assert!(
-            command.starts_with(&format!("whizbang promote {worst}")),
+            command.starts_with(&format!("whizbang stream blocked {worst}")),
             "{rows:?}"
         );
     }

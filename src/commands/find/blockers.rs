@@ -1,26 +1,59 @@
-//! Explains what blocks the messages that `find` matched, and how to unblock them.
+//! Finds the messages that hold up the streams of the hits. They need not match the search
+//! themselves, so without them an order that is stuck could look healthy.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use uuid::Uuid;
 
 use super::group::HitGroup;
-use crate::commands::stream::blocked::explain;
-use crate::domain::tables::WorkTable;
+use crate::base::instant::Instant;
+use crate::domain::diagnosis::{WaitLabel, blocks_followers, describe_queue, diagnose_row};
+use crate::domain::work_row::WorkRow;
 use crate::error::Result;
+use crate::output::format::Layout;
+use crate::reporting::lanes::draw::format_label;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::streams::{self, BlockedFilter};
 
-/// If more streams than this match, only stuck ones are explained.
-const MAX_EXPLAINED_STREAMS: usize = 3;
+/// If more streams than this match, only stuck ones are named.
+const MAX_NAMED_STREAMS: usize = 3;
 
 /// The timeout for each query. `--within` covers only the search itself.
 pub(super) const QUERY_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Adds advice to the groups whose messages are blocked or failing.
-pub async fn add_advice(
+/// A message that blocks its stream, or is stuck in it.
+pub(super) struct Blocker {
+    pub stream_id: Uuid,
+    pub row: WorkRow,
+    label: WaitLabel,
+    /// Whether later messages wait for it, rather than bypass it.
+    blocks_stream: bool,
+    pub has_followers: bool,
+    /// When a person parked it.
+    pub parked_at: Option<Instant>,
+    /// The warning that its broker rejects publishes.
+    pub alarm: Option<String>,
+}
+
+impl Blocker {
+    pub fn describe(&self, layout: &Layout) -> String {
+        let stream = self.stream_id;
+        let id = self.row.message_id;
+        let queue = describe_queue(self.row.table, self.row.perspective_name.as_deref());
+        let state = format_label(self.label, layout);
+
+        if self.blocks_stream {
+            format!("Stream {stream} is blocked in {queue} by message {id} ({state}).")
+        } else {
+            format!("Stream {stream} has the stuck message {id} in {queue} ({state}).")
+        }
+    }
+}
+
+/// Adds each blocker to the first group with its stream, preferring one in the same table.
+pub(super) async fn add_to_groups(
     context: &mut Context<'_>,
     service: &str,
     groups: &mut [HitGroup],
@@ -30,112 +63,47 @@ pub async fn add_advice(
         return Ok(());
     }
 
-    let reader = context.reader();
-    let settings = &context.settings;
-    let read = async |tx: &mut ReadTx<'_>| {
-        tx.set_timeout(QUERY_TIMEOUT).await?;
-        let mut explanations = Vec::new();
-        for blockage in read_blockages(tx, stream_ids).await? {
-            let lanes = explain::fetch_blocked_lanes(
-                tx,
-                blockage.stream_id,
-                blockage.table,
-                settings,
-                &reader,
-            )
-            .await?;
-            explanations.push((blockage, lanes));
-        }
-        Ok(explanations)
-    };
-
-    let mut explained = BTreeSet::new();
-    for (blockage, lanes) in context.store.read_service(service, read).await? {
-        explained.insert((Some(blockage.stream_id), blockage.table));
-        if let Some(index) = blockage.best_group_index(groups) {
-            groups[index].add_blocked_lanes(lanes, blockage.has_followers);
+    let read = async |tx: &mut ReadTx<'_>| fetch(tx, stream_ids).await;
+    for blocker in context.store.read_service(service, read).await? {
+        let best = groups
+            .iter_mut()
+            .filter(|group| group.streams().any(|id| id == blocker.stream_id))
+            .min_by_key(|group| group.table() != Some(blocker.row.table));
+        if let Some(group) = best {
+            group.blockers.push(blocker);
         }
     }
-
-    // A message may fail indefinitely in a stream that does not count as stuck.
-    let failing = groups.iter_mut().filter_map(|group| {
-        let hit = group.most_failed_hit()?;
-        let table = group.table()?;
-        explained
-            .insert((hit.stream_id, table))
-            .then_some((hit.id, table, group))
-    });
-    for (id, table, group) in failing.take(MAX_EXPLAINED_STREAMS) {
-        let read = async |tx: &mut ReadTx<'_>| {
-            tx.set_timeout(QUERY_TIMEOUT).await?;
-            explain::fetch_blocked_lanes(tx, id, table, settings, &reader).await
-        };
-        let has_followers = false;
-        group.add_blocked_lanes(
-            context.store.read_service(service, read).await?,
-            has_followers,
-        );
-    }
-
     Ok(())
 }
 
-/// A stream that is blocked in one work table.
-struct StreamBlockage {
-    stream_id: Uuid,
-    table: WorkTable,
-    has_followers: bool,
-}
-
-impl StreamBlockage {
-    /// Finds the first group with this stream, preferring one in the same table.
-    fn best_group_index(&self, groups: &[HitGroup]) -> Option<usize> {
-        let has_stream = |group: &HitGroup| group.streams().any(|id| id == self.stream_id);
-        groups
-            .iter()
-            .position(|group| group.table() == Some(self.table) && has_stream(group))
-            .or_else(|| groups.iter().position(has_stream))
-    }
-}
-
-async fn read_blockages(
-    tx: &mut ReadTx<'_>,
-    stream_ids: BTreeSet<Uuid>,
-) -> Result<Vec<StreamBlockage>> {
+async fn fetch(tx: &mut ReadTx<'_>, stream_ids: BTreeSet<Uuid>) -> Result<Vec<Blocker>> {
+    tx.set_timeout(QUERY_TIMEOUT).await?;
     let circumstances = streams::fetch_circumstances(tx).await?;
     let filter = BlockedFilter {
-        stalled_only: stream_ids.len() > MAX_EXPLAINED_STREAMS,
+        stalled_only: stream_ids.len() > MAX_NAMED_STREAMS,
         count_followers: true,
         streams: Some(stream_ids.into_iter().collect()),
         ..BlockedFilter::default()
     };
-    let blocked = streams::find_blocked(
-        tx,
-        &filter,
-        None,
-        &circumstances,
-        MAX_EXPLAINED_STREAMS as i64,
-    )
-    .await?;
+    let limit = MAX_NAMED_STREAMS as i64;
+    let blocked = streams::find_blocked(tx, &filter, None, &circumstances, limit).await?;
 
-    // A stream may be blocked in several projections, and one diagnosis covers them all.
-    let mut has_followers_by_lane: BTreeMap<(Uuid, WorkTable), bool> = BTreeMap::new();
-    for lane in blocked.lanes {
-        let Some(table) = WorkTable::from_wh_name(&lane.position.table) else {
-            continue;
-        };
-        let has_followers = lane.follower_count.is_some_and(|count| count > 0);
-        *has_followers_by_lane
-            .entry((lane.position.stream, table))
-            .or_default() |= has_followers;
-    }
+    let blockers = blocked.lanes.iter().filter_map(|lane| {
+        let facts = lane.head.as_read()?;
+        let cause = diagnose_row(facts, &circumstances);
+        let blocks_stream = blocks_followers(facts, &cause, &circumstances);
+        let is_losing = facts.row.is_losing_messages(circumstances.now());
+        let fault = facts.row.broker_fault().filter(|_| is_losing);
 
-    let blockages = has_followers_by_lane
-        .into_iter()
-        .map(|((stream_id, table), has_followers)| StreamBlockage {
-            stream_id,
-            table,
-            has_followers,
-        });
-    Ok(blockages.collect())
+        (blocks_stream || cause.is_stalled()).then(|| Blocker {
+            stream_id: lane.position.stream,
+            row: facts.row.clone(),
+            label: WaitLabel::new(facts, &cause),
+            blocks_stream,
+            has_followers: lane.follower_count > Some(0),
+            parked_at: facts.deliberate_park(&cause).map(|park| park.at),
+            alarm: fault.map(|fault| fault.describe_alarm()),
+        })
+    });
+    Ok(blockers.collect())
 }

@@ -8,13 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
+use super::blockers::Blocker;
 use super::follow_up::FollowUp;
 use crate::base::instant::Instant;
-use crate::changes::verbs::replay::ReplayPreview;
-use crate::commands::dlq::show::LetterAdvice;
-use crate::commands::stream::blocked::queue::deliberate_park;
 use crate::domain::dead_letter_status::DeadLetterStatus;
-use crate::domain::diagnosis::LaneDiagnosis;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
@@ -39,14 +36,8 @@ pub struct HitGroup {
     statuses: BTreeMap<&'static str, usize>,
     /// The failing message with the most attempts.
     most_failed: Option<FailingMessage>,
-    /// The previewed result of replaying each dead letter. Empty if this was not evaluated.
-    pub(super) replays: Vec<ReplayPreview>,
-    /// What `dlq show` advises about each dead letter. Empty if this was not evaluated.
-    pub(super) advice: Vec<LetterAdvice>,
-    /// The queues in which the messages are blocked or failing.
-    pub(super) blocked_lanes: Vec<LaneDiagnosis>,
-    /// Whether other messages wait behind the blocker.
-    blocks_others: bool,
+    /// The messages that hold up the streams of the hits.
+    pub(super) blockers: Vec<Blocker>,
 }
 
 /// Ordered by attempts, so that the maximum is the message that failed most often.
@@ -228,10 +219,7 @@ impl HitGroup {
             statuses: BTreeMap::new(),
             dead_since: None,
             most_failed: None,
-            replays: Vec::new(),
-            advice: Vec::new(),
-            blocked_lanes: Vec::new(),
-            blocks_others: false,
+            blockers: Vec::new(),
         }
     }
 
@@ -303,42 +291,14 @@ impl HitGroup {
         self.hits.iter().find(|hit| hit.id == id)
     }
 
-    pub fn add_blocked_lanes(&mut self, lanes: Vec<LaneDiagnosis>, blocks_others: bool) {
-        self.blocks_others |= blocks_others && !lanes.is_empty();
-        self.blocked_lanes.extend(lanes);
-    }
-
     /// When the first of its messages was dead-lettered or parked, if that is known.
     pub fn stuck_since(&self) -> Option<Instant> {
-        let parks = self.blocked_lanes.iter().filter_map(|lane| {
-            let id = lane.subject_row()?.message_id;
-            deliberate_park(lane).filter(|_| self.hits.iter().any(|hit| hit.id == id))
-        });
-        parks.map(|park| park.at).chain(self.dead_since).min()
-    }
-
-    pub fn blocks_others(&self) -> bool {
-        self.blocks_others
-    }
-
-    /// Returns the ids of the group's dead letters, or nothing if there are more than `max`.
-    pub fn dead_letter_ids(&self, max: usize) -> Vec<Uuid> {
-        match self.kind {
-            GroupKind::Rows(SearchPlace::DeadLetters, _) if self.hits.len() <= max => {
-                self.hits.iter().map(|hit| hit.id).collect()
-            }
-            _ => Vec::new(),
-        }
-    }
-
-    /// Stores what a replay would do with the group's dead letters.
-    pub fn set_replay_previews(&mut self, previews: &BTreeMap<Uuid, ReplayPreview>) {
-        self.replays = self
-            .dead_letter_ids(usize::MAX)
-            .iter()
-            .filter_map(|id| previews.get(id))
-            .cloned()
-            .collect();
+        let is_hit = |it: &&Blocker| self.hits.iter().any(|hit| hit.id == it.row.message_id);
+        let parks = self.blockers.iter().filter(is_hit);
+        parks
+            .filter_map(|it| it.parked_at)
+            .chain(self.dead_since)
+            .min()
     }
 
     /// Merges `other` into this group if they have the same table and field. Otherwise returns it.

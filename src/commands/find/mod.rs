@@ -1,4 +1,4 @@
-//! `whizbang find`: searches messages for text, and shows their state and suggested next steps.
+//! `whizbang find`: searches messages for text, and shows where each one is.
 
 mod blockers;
 mod by_id;
@@ -21,8 +21,6 @@ use self::timeline::SearchResult;
 use crate::base::duration::{self, format_exact};
 use crate::base::sentences::list_in_prose;
 use crate::base::time_input::parse_duration;
-use crate::changes::verbs::replay::preview_replays;
-use crate::commands::dlq;
 use crate::domain::scope::ServiceScope;
 use crate::domain::text_search::ContentSearch;
 use crate::error::{Error, ExitStatus, Result};
@@ -34,10 +32,6 @@ use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::audit;
 use crate::store::service::messages::search::{MAX_HITS, SearchOutcome, SearchPlace, search};
-
-/// The largest group for which a replay is evaluated. Larger groups would be slow, and are better
-/// handled with `dlq list`.
-const MAX_REPLAY_GROUP_SIZE: usize = 50;
 
 /// Replaces a `--within` value that is so large that the deadline would overflow.
 const FALLBACK_TIMEOUT: Duration = Duration::from_secs(86_400);
@@ -147,18 +141,17 @@ impl FindArgs {
                 stream::replace_with_messages(context, service, groups).await;
             }
 
-            // The hits matter more than the advice, so a failure here is only a warning.
-            if let Err(error) = blockers::add_advice(context, service, groups).await {
+            // The hits matter more than their blockers, so a failure here is only a warning.
+            if let Err(error) = blockers::add_to_groups(context, service, groups).await {
                 context.console.warn(&format!(
                     "could not determine what is blocking these messages: {error}"
                 ));
             }
 
-            // Advice that frees several messages comes first.
-            groups.sort_by_key(|group| !group.blocks_others());
+            // A blocker that several messages wait for comes first.
+            groups.sort_by_key(|group| !group.blockers.iter().any(|it| it.has_followers));
         }
 
-        add_replay_previews(context, &mut results).await?;
         let mut sagas = FoundSagas::default();
         if self.places.is_empty() && !context.store.scope().covers_several() {
             let groups = results.iter().flat_map(|it| &it.groups);
@@ -306,7 +299,7 @@ impl FindArgs {
         }
         let search = SearchResult {
             is_complete: self.places.is_empty() && extents.iter().all(|it| it.gap.is_none()),
-            has_blocked_stream: rows.iter().any(|it| !it.group.blocked_lanes.is_empty()),
+            has_blocked_stream: rows.iter().any(|it| !it.group.blockers.is_empty()),
             stuck_since: rows.iter().filter_map(|it| it.group.stuck_since()).min(),
             stuck_saga: sagas.stuck.as_ref(),
         };
@@ -398,43 +391,6 @@ impl FindArgs {
         let timeout = self.within.saturating_mul(RETRY_TIMEOUT_FACTOR);
         duration::format_as_argument(timeout.max(MIN_RETRY_TIMEOUT))
     }
-}
-
-/// Works out what a replay would do with the dead letters that were found, and what to advise.
-async fn add_replay_previews(
-    context: &mut Context<'_>,
-    results: &mut [ServiceResults],
-) -> Result<()> {
-    let mut dead_letters = Vec::new();
-    for ServiceResults {
-        service, groups, ..
-    } in results.iter()
-    {
-        let ids = groups
-            .iter()
-            .flat_map(|group| group.dead_letter_ids(MAX_REPLAY_GROUP_SIZE));
-        dead_letters.extend(ids.map(|id| (service.clone(), id)));
-    }
-
-    let previews = preview_replays(context, &dead_letters).await?;
-    for ServiceResults {
-        service, groups, ..
-    } in results
-    {
-        for group in groups {
-            let ids = group.dead_letter_ids(MAX_REPLAY_GROUP_SIZE);
-            if ids.is_empty() {
-                continue;
-            }
-
-            group.set_replay_previews(&previews);
-            // Without advice, the screen suggests only a closer look.
-            let advice = dlq::show::advise(context, service, &ids, &previews).await;
-            let mut advice = advice.unwrap_or_default();
-            group.advice = ids.iter().filter_map(|id| advice.remove(id)).collect();
-        }
-    }
-    Ok(())
 }
 
 /// How far an area was searched, over all services.

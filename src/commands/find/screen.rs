@@ -9,7 +9,6 @@ use super::{SearchExtent, SearchGap, SearchLine};
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
-use crate::commands::stream::blocked::queue::{describe_backlog, describe_lane, subject_entry};
 use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::filter::SHORTENED_ERRORS_HINT;
@@ -54,17 +53,12 @@ pub(super) fn draw(
     let explanations = draw_explanations(lines, layout);
     match timeline {
         Some(timeline) => {
-            let mut advice = Screen::default();
-            let with_open_letters = lines.iter().filter(|line| line.group.dead_since.is_some());
-            advice.lines(with_open_letters.flat_map(caveats));
-
-            let parts = [&screen, &advice, &explanations];
+            let parts = [&screen, &explanations];
             let used: usize = parts.iter().map(|part| part.render(layout).len()).sum();
             let room = layout.room_for_rows(used + OTHER_LINES);
             screen.indented(|list| {
                 list.append(timeline.draw(room.unwrap_or(usize::MAX), layout));
             });
-            screen.gap().append(advice);
         }
         None => {
             let fields: BTreeSet<&str> = lines.iter().map(|line| line.group.found_in()).collect();
@@ -78,7 +72,7 @@ pub(super) fn draw(
     screen
 }
 
-/// Draws what else the text names, and the queues that hold its messages up.
+/// Draws what else the text names, and what holds its messages up.
 fn draw_explanations(lines: &[Line], layout: &Layout) -> Screen {
     let mut screen = Screen::default();
 
@@ -94,22 +88,16 @@ fn draw_explanations(lines: &[Line], layout: &Layout) -> Screen {
         screen.gap().lines(caveats(line));
     }
 
-    for lane in lines.iter().flat_map(|line| &line.group.blocked_lanes) {
-        let Some(row) = lane.subject_row() else {
-            continue;
-        };
-        let name = match row.stream_id {
-            Some(stream) => format!("Stream {stream}"),
-            None => format!("Message {}", row.message_id),
-        };
-
-        screen
-            .heading(describe_lane(&name, lane))
-            .lines(describe_backlog(lane, layout));
-        screen.gap().indented(|queue| {
-            queue.entries(subject_entry(lane, layout));
-        });
-    }
+    let blockers = || lines.iter().flat_map(|line| &line.group.blockers);
+    let alarms = BTreeSet::from_iter(blockers().filter_map(|it| it.alarm.as_deref()));
+    screen
+        .gap()
+        .lines(blockers().map(|blocker| blocker.describe(layout)))
+        .lines(
+            alarms
+                .into_iter()
+                .map(|it| Text::from(as_sentence(it)).toned(Tone::Warning)),
+        );
     screen
 }
 
@@ -145,9 +133,9 @@ fn explain_empty_result(query: &ContentSearch) -> Vec<String> {
     rules
 }
 
-/// Leaves out the groups of closed dead letters if there are open ones, because advice about the
+/// Leaves out the groups of closed dead letters if there are open ones, because a link to the
 /// former would be read as being about the latter.
-fn worth_advising(lines: &[Line]) -> impl Iterator<Item = &Line> {
+fn worth_linking(lines: &[Line]) -> impl Iterator<Item = &Line> {
     let has_open_letter = |line: &Line| line.group.dead_since.is_some();
     let is_any_open = lines.iter().any(has_open_letter);
     lines.iter().filter(move |line| {
@@ -160,13 +148,13 @@ fn worth_advising(lines: &[Line]) -> impl Iterator<Item = &Line> {
 }
 
 pub(super) fn next_steps(lines: &[Line]) -> Vec<NextStep> {
-    interleave_steps(worth_advising(lines).map(|line| {
+    interleave_steps(worth_linking(lines).map(|line| {
         let follow_ups = line.group.follow_ups(&line.service, &line.query);
         let steps = follow_ups
             .into_iter()
             .filter_map(|follow_up| match follow_up {
                 FollowUp::Run(step) => Some(step),
-                FollowUp::Caveat(_) | FollowUp::Reassurance(_) => None,
+                FollowUp::Caveat(_) => None,
             });
         steps.collect()
     }))
@@ -183,14 +171,8 @@ pub(super) fn abbreviate_ids(console: &mut Console, group: &HitGroup) {
     console.abbreviate(space, group.hits().iter().map(|hit| hit.id));
 
     let streams = group.hits().iter().filter_map(|hit| hit.stream_id);
-    let blockers = group
-        .blocked_lanes
-        .iter()
-        .filter_map(|lane| lane.subject_row());
-    console.abbreviate(
-        IdSpace::Messages,
-        streams.chain(blockers.map(|row| row.message_id)),
-    );
+    let blockers = group.blockers.iter().map(|it| it.row.message_id);
+    console.abbreviate(IdSpace::Messages, streams.chain(blockers));
 }
 
 fn headline(
@@ -311,8 +293,7 @@ fn group_entry(line: &Line, names_field: bool, layout: &Layout) -> Option<Entry>
     };
     let entry = Entry::counted(count, Text::from(kind).toned(urgency(&group.states)))
         .cell(description)
-        .details(names_field.then(|| Text::muted(format!("matched in {field}"))))
-        .details(caveats(line));
+        .details(names_field.then(|| Text::muted(format!("matched in {field}"))));
     Some(entry)
 }
 
@@ -322,7 +303,7 @@ fn caveats(line: &Line) -> impl Iterator<Item = String> {
         .into_iter()
         .filter_map(|follow_up| match follow_up {
             FollowUp::Caveat(text) => Some(as_sentence(&text)),
-            FollowUp::Run(_) | FollowUp::Reassurance(_) => None,
+            FollowUp::Run(_) => None,
         })
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
+use super::cause::WaitCause;
 use super::outage::{BrokerOutage, UnsentMessages};
 use crate::base::instant::Instant;
 use crate::domain::attempt_limit::RetryEnd;
@@ -270,6 +271,13 @@ impl RowFacts {
         }
         self.earlier_parks
             .retain(|park| !is_own(park) && park.actor != last.actor);
+    }
+
+    /// The park that keeps the row waiting for this cause, if a person decided on it.
+    pub fn deliberate_park(&self, cause: &WaitCause) -> Option<&ParkedBy> {
+        let is_scheduled = matches!(cause, WaitCause::Parked | WaitCause::RetryScheduled(_));
+        let park = self.parked_by.as_ref();
+        park.filter(|_| is_scheduled && !self.wait.is_paused())
     }
 
     /// Whether only a park keeps the row's followers behind it. Otherwise they overtake it when it

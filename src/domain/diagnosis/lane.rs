@@ -1,17 +1,16 @@
-//! Diagnoses one lane: its head, its followers and the remedies.
+//! Diagnoses one lane: its head, its followers and why they wait.
 
 use uuid::Uuid;
 
 use super::cause::{WaitCause, diagnose_row};
-use super::circumstances::{RowFacts, ServiceCircumstances};
+use super::circumstances::{ParkedBy, RowFacts, ServiceCircumstances};
 use super::condition::LaneCondition;
 use super::label::WaitLabel;
 use super::notes::{build_notes, describe_lost_parks, describe_open_end};
 use super::outage::BROKER_IS_UNREACHABLE;
-use super::remedy::{LaneRemedy, sort_by_usefulness, suggest_remedies, suggest_unpark};
+use super::remedy::LaneAdvice;
 use super::{explanation, wording};
 use crate::base::instant::Instant;
-use crate::domain::judgement::{ErrorClass, Verdict};
 use crate::domain::overtaking;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -100,8 +99,6 @@ pub struct LaneDiagnosis {
     pub is_out_of_attempts: bool,
     /// Whether the broker rejects the subject, so that its next attempt could delete it as sent.
     pub is_losing_messages: bool,
-    /// Whether parking the head is worth suggesting, as the way to keep its stream in order.
-    pub suggests_park: bool,
     /// The subject's state in a few words.
     pub subject_label: Option<WaitLabel>,
     /// The earliest rows behind the head, each with a label unless it merely waits.
@@ -118,9 +115,9 @@ pub struct LaneDiagnosis {
     /// The state of the requested row, if it is not the subject.
     pub requested_row_state: Option<String>,
     pub notes: Vec<String>,
-    pub remedies: Vec<LaneRemedy>,
-    /// The command that ends the reader's own park, if there is one and that is safe to suggest.
-    pub unpark_command: Option<String>,
+    /// Empty until it is set from [`advise_on_lane`](super::advise_on_lane), which needs the class
+    /// of the subject's error.
+    pub advice: LaneAdvice,
 }
 
 impl LaneDiagnosis {
@@ -154,31 +151,19 @@ impl LaneDiagnosis {
         }
     }
 
-    /// Chooses the remedies that suit the error of the subject.
-    pub fn advise_for(&mut self, class: Option<ErrorClass>, now: Instant) {
-        let cause = class.map(|class| class.cause);
-        let keeps_order = self.may_have_followers
-            && self
-                .subject
-                .as_ref()
-                .is_some_and(|(facts, _)| facts.needs_park_to_keep_order(cause, now));
-        self.suggests_park =
-            keeps_order || self.is_paused() && self.is_out_of_attempts || self.is_losing_messages;
-        if !self.is_paused() {
-            self.rank_remedies(class.map(|class| class.verdict));
-        }
-
-        // People follow the first suggestion, and every other one can reorder the stream.
-        if keeps_order {
-            self.remedies.sort_by_key(|remedy| remedy.name != "park");
-        }
+    /// The park that should keep the subject waiting, but no longer does.
+    pub fn lost_park(&self) -> Option<&ParkedBy> {
+        self.subject.as_ref()?.0.lost_park.as_ref()
     }
 
-    /// Moves the best remedy for the subject's cause and verdict to the front.
-    pub(super) fn rank_remedies(&mut self, verdict: Option<Verdict>) {
-        if let Some((_, cause)) = &self.subject {
-            sort_by_usefulness(&mut self.remedies, self.is_losing_messages, cause, verdict);
-        }
+    /// The park that keeps the subject waiting, if a person decided on it.
+    pub fn deliberate_park(&self) -> Option<&ParkedBy> {
+        let (facts, cause) = self.subject.as_ref()?;
+        facts.deliberate_park(cause)
+    }
+
+    pub fn colleagues_park(&self) -> Option<&ParkedBy> {
+        self.deliberate_park().filter(|park| !park.is_own)
     }
 }
 
@@ -210,12 +195,7 @@ pub fn is_blocking(row: &WorkRow, circumstances: &ServiceCircumstances) -> bool 
     }
 }
 
-/// Diagnoses a lane. Suggested commands name `service`, which is set if several services were read.
-pub fn diagnose(
-    facts: LaneFacts,
-    circumstances: &ServiceCircumstances,
-    service: Option<&str>,
-) -> LaneDiagnosis {
+pub fn diagnose(facts: LaneFacts, circumstances: &ServiceCircumstances) -> LaneDiagnosis {
     let LaneFacts {
         lane,
         rows,
@@ -283,7 +263,6 @@ pub fn diagnose(
         subject,
         is_blocked: head.is_some(),
         may_have_followers,
-        suggests_park: false,
         subject_label: None,
         first_followers,
         later_blockers,
@@ -293,19 +272,14 @@ pub fn diagnose(
         reasons: Vec::new(),
         requested_row_state,
         notes,
-        remedies: Vec::new(),
-        unpark_command: None,
+        advice: LaneAdvice::default(),
     };
-    explain_lane(&mut diagnosis, circumstances, service);
+    explain_lane(&mut diagnosis, circumstances);
     diagnosis
 }
 
 /// Fills in the parts of a diagnosis that are derived from the rest of it.
-fn explain_lane(
-    lane: &mut LaneDiagnosis,
-    circumstances: &ServiceCircumstances,
-    service: Option<&str>,
-) {
+fn explain_lane(lane: &mut LaneDiagnosis, circumstances: &ServiceCircumstances) {
     if let Some((facts, cause)) = &lane.subject {
         lane.is_losing_messages = facts.row.is_losing_messages(circumstances.now());
         lane.is_out_of_attempts = facts.has_no_attempts_left();
@@ -316,9 +290,6 @@ fn explain_lane(
     }
 
     lane.summary = wording::summarize_lane(lane, circumstances);
-    lane.remedies = suggest_remedies(lane, circumstances, service);
-    lane.unpark_command = suggest_unpark(lane, circumstances, service);
-    lane.rank_remedies(None);
 }
 
 /// Whether a row of the outbox that doesn't block at the moment has later ones in line behind it.
@@ -410,7 +381,8 @@ fn diagnose_in_claim_order(
         .collect()
 }
 
-fn blocks_followers(
+/// Whether the row keeps later rows from being claimed or published.
+pub fn blocks_followers(
     facts: &RowFacts,
     cause: &WaitCause,
     circumstances: &ServiceCircumstances,

@@ -33,10 +33,11 @@ pub use failing::FailingStreams;
 pub use health::{HealthProblem, HealthSymptoms, HealthTopic};
 pub use label::WaitLabel;
 pub use lane::{
-    LaneCounts, LaneDiagnosis, LaneFacts, LaneStatus, StreamLane, diagnose, is_blocking,
+    LaneCounts, LaneDiagnosis, LaneFacts, LaneStatus, StreamLane, blocks_followers, diagnose,
+    is_blocking,
 };
 pub use outage::{BROKER_IS_UNREACHABLE, BrokerOutage, UnsentMessages};
-pub use remedy::LaneRemedy;
+pub use remedy::{LaneAction, LaneRemedy, RemedyKind, advise_on_lane, advise_on_row};
 pub use service::UNSUPPORTED_SERVICE;
 pub use survey::{LaneSurvey, SurveyScope, SurveyedStreams};
 pub use wording::describe_queue;

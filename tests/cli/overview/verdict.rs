@@ -161,18 +161,6 @@ async fn the_suggested_columns_keep_the_status_that_the_list_showed(db: TestData
 }
 
 #[suite::test(era(EPlus))]
-async fn find_does_not_rule_out_a_replay_that_a_flag_allows(db: TestDatabase) {
-    db.insert(Row::live_instance()).await;
-    for _ in 0..2 {
-        let letter = DeadLetter::outbox_in_era_e().needs_decision();
-        db.insert(letter.error("TimeoutException: order SO-77 got no answer"))
-            .await;
-    }
-
-    run(&db, "find SO-77").assert_stdout_contains("They can be replayed");
-}
-
-#[suite::test(era(EPlus))]
 async fn advice_against_a_replay_names_no_override(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let letter = DeadLetter::outbox_in_era_e().needs_decision();
@@ -180,9 +168,7 @@ async fn advice_against_a_replay_names_no_override(db: TestDatabase) {
         .insert(letter.error("JsonException: order SO-77 is unreadable"))
         .await;
 
-    for line in [&format!("dlq show {id}"), "find SO-77"] {
-        let screen = run(&db, line).stdout;
-        assert!(screen.contains("Don't replay it yet"), "{screen}");
-        assert!(!screen.contains("--allow"), "{screen}");
-    }
+    let screen = run(&db, &format!("dlq show {id}")).stdout;
+    assert!(screen.contains("Don't replay it yet"), "{screen}");
+    assert!(!screen.contains("--allow"), "{screen}");
 }

@@ -104,3 +104,35 @@ async fn flags_of_the_list_are_refused_with_an_id(db: TestDatabase) {
         assert!(refused.stderr.contains(flag[0]), "{}", refused.stderr);
     }
 }
+
+// The service parks an at-most-once occurrence when it fails, whether or not it took effect.
+#[suite::test(quick, any_era)]
+async fn no_screen_suggests_giving_up_a_parked_message(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let stream = Uuid::now_v7();
+    let schedule = db.insert(Row::schedule(1)).await;
+    let head = Row::outbox().stream(stream).occurrence_of(schedule, 1);
+    let head = head.at("-9m").attempts(3).failed("boom").parked();
+    let head = db.insert(head).await;
+    db.insert(Row::outbox().stream(stream).at("-8m")).await;
+
+    for line in [
+        format!("stream blocked {stream} --wide"),
+        format!("stream blocked {stream} -o json"),
+        format!("stream show {stream}"),
+        format!("message show {head}"),
+        format!("find {head}"),
+        format!("find {head} -o json"),
+        format!("unpark {head} --dry-run"),
+        "stream blocked".to_owned(),
+        "poison list".to_owned(),
+        "overview".to_owned(),
+    ] {
+        let output = Whizbang::new(&db).args(line.split(' ')).run();
+        let text = format!("{}{}", output.stdout, output.stderr);
+        assert!(
+            output.status != 2 && !text.contains("--give-up"),
+            "{line}: {text}"
+        );
+    }
+}

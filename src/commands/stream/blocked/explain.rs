@@ -7,45 +7,34 @@ use std::time::Duration;
 use serde_json::json;
 use uuid::Uuid;
 
+pub use super::lane_report::KIND;
 use super::lane_report::LaneReport;
-pub use super::lane_report::{KIND, remedy_lines, useful_remedies};
-use super::queue::{deliberate_park, lost_park, rejection_steps};
+use super::queue::rejection_steps;
 use super::screen::StreamScreen;
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_clause;
 use crate::commands::operation::waves::resume_step;
 use crate::domain::claim_window::CrowdedQueue;
-use crate::domain::diagnosis::{
-    HealthTopic, LaneDiagnosis, LaneStatus, UNSUPPORTED_SERVICE, diagnose,
-};
+use crate::domain::diagnosis::{HealthTopic, LaneDiagnosis, LaneStatus, UNSUPPORTED_SERVICE};
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{ClassFilter, Judgement};
 use crate::domain::postponement::Operator;
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::judge_for;
 use crate::flags::ids::lookup_status;
 use crate::output::format::{ColumnLookup, InService, Layout, NextStep, Screen, Summary};
 use crate::output::terminal::Console;
 use crate::reporting::answer::{draw_answer, interleave_steps, show_answer};
+use crate::reporting::lanes::{DEFAULT_SEARCH, diagnose_lanes};
 use crate::reporting::other_ids;
 use crate::reporting::partial_reads::needs_all_rows;
-use crate::reporting::verdicts::judge_rows;
 use crate::session::context::Context;
-use crate::settings::Settings;
 use crate::store::ReadTx;
 use crate::store::operator::waves::find_replays;
 use crate::store::service::messages::rejections;
 use crate::store::service::streams::{
     self, DiagnosisSubject, ResolvedStream, StreamFacts, StreamScanLimit,
-};
-
-/// Default timeout for an unindexed search.
-const DEFAULT_SCAN_LIMIT: Duration = Duration::from_secs(2);
-const DEFAULT_SEARCH: StreamScanLimit = StreamScanLimit {
-    scan_limit: DEFAULT_SCAN_LIMIT,
-    is_explicit: false,
 };
 
 /// Selects lanes of the stream. An empty list allows any value.
@@ -67,7 +56,7 @@ pub async fn run(
 ) -> Result<ExitStatus> {
     let search = StreamScanLimit {
         scan_limit: scan_limit
-            .unwrap_or(DEFAULT_SCAN_LIMIT)
+            .unwrap_or(DEFAULT_SEARCH.scan_limit)
             .min(context.store.timeouts().statement),
         is_explicit: scan_limit.is_some(),
     };
@@ -99,7 +88,7 @@ pub async fn run(
         let parks = diagnosis
             .lanes
             .iter()
-            .filter_map(|it| deliberate_park(&it.0));
+            .filter_map(|it| it.0.deliberate_park());
         let parks = parks.map(|park| park.operation_id).collect();
         if let Some(head) = head
             && (head.is_rejected_by_broker() || rejections::has_park_of_trial(tx, parks).await?)
@@ -196,7 +185,7 @@ impl StreamDiagnosis {
         let parks = self
             .lanes
             .iter()
-            .filter_map(|(lane, _)| deliberate_park(lane).or(lost_park(lane)));
+            .filter_map(|(lane, _)| lane.deliberate_park().or(lane.lost_park()));
         console.abbreviate(IdSpace::Operations, parks.map(|park| park.operation_id));
     }
 
@@ -350,15 +339,16 @@ async fn examine(
         .any(|topic| matches!(topic, HealthTopic::Schedules | HealthTopic::Rewinds));
     let is_known = has_trace || resolved.is_found() || !lanes.is_empty() || !gaps.is_empty();
 
-    for facts in lanes.iter_mut().flat_map(|lane| &mut lane.rows) {
-        facts.recognize_own_park(reader, &tx.capabilities().session_role);
-    }
-    let lanes = lanes
-        .into_iter()
-        .filter(|facts| tables.is_empty() || tables.contains(&facts.lane.table))
-        .map(|facts| diagnose(facts, &circumstances, Some(&service)))
-        .collect();
-    let lanes = judge_lanes(tx, verdict_filter, needs_verdicts, lanes).await?;
+    lanes.retain(|facts| tables.is_empty() || tables.contains(&facts.lane.table));
+    let lanes = diagnose_lanes(
+        tx,
+        lanes,
+        &circumstances,
+        verdict_filter,
+        needs_verdicts,
+        reader,
+    )
+    .await?;
 
     let mut crowded_queues = circumstances.crowded_queues;
     crowded_queues.retain(|queue| lanes.iter().any(|(lane, _)| lane.lane.table == queue.table));
@@ -429,73 +419,6 @@ pub async fn draw_oldest(context: &mut Context<'_>) -> Result<Option<Screen>> {
     ))
 }
 
-/// Diagnoses the lanes of this table in which a stream is blocked.
-///
-/// If `id` is a message, its lane is included even if it blocks no other message.
-pub async fn fetch_blocked_lanes(
-    tx: &mut ReadTx<'_>,
-    id: Uuid,
-    table: WorkTable,
-    settings: &Settings,
-    reader: &Operator,
-) -> Result<Vec<LaneDiagnosis>> {
-    let verdict_filter = MessageFilter {
-        judge: Arc::clone(settings.judge.or_default()),
-        ..MessageFilter::default()
-    };
-    let needs_verdicts = true;
-    let diagnosis = examine(
-        tx,
-        id,
-        DEFAULT_SEARCH,
-        &[table],
-        &verdict_filter,
-        needs_verdicts,
-        reader,
-    )
-    .await?;
-
-    let lanes = diagnosis.lanes.into_iter().map(|(lane, _)| lane);
-    Ok(lanes
-        .filter(|lane| {
-            is_blocked(lane) || lane.subject_row().is_some_and(|row| row.message_id == id)
-        })
-        .collect())
-}
-
 fn is_blocked(lane: &LaneDiagnosis) -> bool {
     matches!(lane.status, LaneStatus::Blocked | LaneStatus::Stalled)
-}
-
-/// Judges the error of each lane's subject row, and drops the lanes whose verdict the filter
-/// excludes.
-async fn judge_lanes(
-    tx: &mut ReadTx<'_>,
-    filter: &MessageFilter,
-    needs_verdicts: bool,
-    lanes: Vec<LaneDiagnosis>,
-) -> Result<Vec<(LaneDiagnosis, Option<Judgement>)>> {
-    let subjects: Vec<&WorkRow> = lanes
-        .iter()
-        .filter_map(LaneDiagnosis::subject_row)
-        .collect();
-    let mut judged = judge_rows(tx, filter, needs_verdicts, &subjects)
-        .await?
-        .into_iter();
-
-    let mut admitted = Vec::new();
-    for mut lane in lanes {
-        let judgement = if lane.subject.is_some() {
-            judged.next().and_then(|row| row.judgement)
-        } else {
-            None
-        };
-        let class = judgement.as_ref().map(Judgement::class);
-
-        lane.advise_for(class, tx.now());
-        if filter.classes.admits(class) {
-            admitted.push((lane, judgement));
-        }
-    }
-    Ok(admitted)
 }

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::domain::diagnosis::{
-    LaneDiagnosis, LaneRemedy, LaneStatus, RowFacts, ScheduleOccurrence, WaitCause,
+    LaneDiagnosis, LaneRemedy, RowFacts, ScheduleOccurrence, WaitCause,
 };
 use crate::domain::judgement::Judgement;
 use crate::domain::work_row::WorkRow;
@@ -16,26 +16,9 @@ use crate::output::format::{
 use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::verdicts::{ERROR_CAUSE, cause_cell, rule_cell, verdict_cell};
 
-/// Selects the remedies worth showing. If the message neither fails nor blocks others, these are
-/// only the ones that make it run sooner.
-pub fn useful_remedies(lane: &LaneDiagnosis) -> impl Iterator<Item = &LaneRemedy> {
-    let is_failing = lane.subject.as_ref().is_some_and(|(facts, cause)| {
-        facts.row.status.is_failed() || matches!(cause, WaitCause::LateLease { .. })
-    });
-    let is_healthy = matches!(lane.status, LaneStatus::Waiting | LaneStatus::Moving) && !is_failing;
-
-    lane.remedies.iter().filter(move |remedy| {
-        if is_healthy {
-            remedy.is_faster_than_waiting()
-        } else {
-            remedy.has_effect() || lane.remedies.len() == 1
-        }
-    })
-}
-
 /// Formats a line for the remedy, followed by its command if it has one.
-pub fn remedy_lines(remedy: &LaneRemedy) -> Vec<String> {
-    let mut lines = vec![format!("{}: {}", remedy.name, remedy.effect)];
+fn remedy_lines(remedy: &LaneRemedy) -> Vec<String> {
+    let mut lines = vec![format!("{}: {}", remedy.kind.name(), remedy.effect)];
     lines.extend(remedy.command.clone());
     lines
 }
@@ -126,11 +109,17 @@ impl LaneReport {
     }
 
     fn choice_lines(&self) -> impl Iterator<Item = String> {
-        useful_remedies(&self.diagnosis).flat_map(remedy_lines)
+        self.diagnosis
+            .advice
+            .effective_remedies()
+            .flat_map(remedy_lines)
     }
 
     fn commands(&self) -> impl Iterator<Item = &String> {
-        useful_remedies(&self.diagnosis).filter_map(|remedy| remedy.command.as_ref())
+        self.diagnosis
+            .advice
+            .effective_remedies()
+            .filter_map(|remedy| remedy.command.as_ref())
     }
 
     /// The raw columns of a subject that no rule explains.
@@ -186,7 +175,7 @@ const FURTHER_BLOCKER_COLUMNS: &[Field<(RowFacts, WaitCause)>] = &[
 
 const REMEDY_COLUMNS: &[Field<LaneRemedy>] = &[
     Column::new("remedy", "wait, retry, release, park or promote")
-        .with_cell(|remedy| remedy.name.into()),
+        .with_cell(|remedy| remedy.kind.name().into()),
     Column::new(
         "claimable",
         "number of rows in the stream that become claimable; null if unknown",
@@ -370,7 +359,7 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
             &REMEDY_COLUMNS,
         )
         .requires_lookup(ColumnLookup::Verdict)
-        .with_cell(|lane| rows_or_null(REMEDY_COLUMNS, &lane.diagnosis.remedies)),
+        .with_cell(|lane| rows_or_null(REMEDY_COLUMNS, &lane.diagnosis.advice.remedies)),
         Column::nested(
             "what_you_can_do",
             "remedies that would have an effect",

@@ -4,7 +4,7 @@
 pub mod explain;
 mod kind;
 mod lane_report;
-pub mod queue;
+mod queue;
 mod screen;
 mod table;
 

@@ -3,10 +3,7 @@
 use uuid::Uuid;
 
 use super::explain::{LaneFilter, StreamDiagnosis};
-use super::queue::{
-    describe_backlog, describe_lane, draw_lane, draw_lane_details, only_awaits_claim, remedy_steps,
-    subject_entry, way_out_steps,
-};
+use super::queue::{describe_lane, draw_lane_details, way_out_steps};
 use crate::base::text::counted;
 use crate::domain::diagnosis::{LaneCondition, LaneDiagnosis};
 use crate::domain::judgement::ErrorCause;
@@ -14,6 +11,7 @@ use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
 use crate::output::format::{Layout, NextStep, Screen, Text};
 use crate::reporting::answer::interleave_steps;
+use crate::reporting::lanes::draw::{describe_backlog, draw_lane, subject_entry};
 
 /// The diagnosis of a stream in one service, arranged for people.
 pub(super) struct StreamScreen<'a> {
@@ -119,21 +117,17 @@ impl<'a> StreamScreen<'a> {
     }
 
     pub fn next_steps(&self) -> Vec<NextStep> {
+        let service = self.diagnosis.service.as_str();
+        let mut steps = way_out_steps(&self.diagnosis.crowded_queues, service);
+        steps.extend_from_slice(&self.diagnosis.rejection_steps);
+
         // The steps after a rejected publish begin with a park of their own.
-        let mut steps = self.diagnosis.rejection_steps.clone();
-        let has_park = !steps.is_empty();
+        let has_park = !self.diagnosis.rejection_steps.is_empty();
         let lanes = self.drawn.iter().map(|(lane, _)| *lane);
         let lanes = lanes.filter(|lane| !(has_park && lane.is_losing_messages));
-        steps.extend(interleave_steps(lanes.map(remedy_steps)));
+        steps.extend(interleave_steps(lanes.map(advised_steps)));
         steps.extend_from_slice(&self.diagnosis.wave_steps);
-        let service = self.diagnosis.service.as_str();
 
-        if !self.diagnosis.crowded_queues.is_empty() {
-            steps.splice(..0, way_out_steps(&self.diagnosis.crowded_queues, service));
-        } else if self.drawn.iter().any(|(lane, _)| only_awaits_claim(lane)) {
-            let backlog = command!("backlog").for_service(service);
-            steps.push(NextStep::new(&backlog, "see how far behind the service is"));
-        }
         if self.diagnosis.resolved.dead_letters > 0
             && let Some(stream) = self.diagnosis.stream(self.id)
         {
@@ -268,4 +262,12 @@ impl<'a> StreamScreen<'a> {
             format!("The stream has {dead_letters}.")
         })
     }
+}
+
+fn advised_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
+    let steps = lane.advice.steps.iter().map(|step| NextStep {
+        line: step.command.clone(),
+        purpose: step.purpose.to_owned(),
+    });
+    steps.collect()
 }

@@ -1,17 +1,19 @@
-//! Suggests remedies for a lane, each with its command and its effect on the message and its
-//! followers.
+//! Advises on a lane. This file says what each remedy would do to the message and its followers,
+//! and `advice.rs` says which of them to recommend.
 
+mod advice;
+#[cfg(test)]
+mod tests;
 mod waiting;
 
-use std::cmp::Reverse;
-
+use self::RemedyKind::{Park, Promote, Release, Retry};
+pub use self::advice::{LaneAction, LaneAdvice, advise_on_lane, advise_on_row};
 use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::lane::LaneDiagnosis;
-use super::wording::{format_message_count, is_untried};
+use super::wording::format_message_count;
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
-use crate::domain::judgement::Verdict;
 use crate::domain::overtaking::PROJECTION_CAVEAT;
 use crate::domain::rerun::BREAK_AT_MOST_ONCE;
 use crate::domain::tables::WorkTable;
@@ -21,15 +23,28 @@ use crate::invocation::suggest::SuggestedCommand;
 const LAST_CLAIM: &str = "the service dead-letters it without running it, unless it allows more \
     attempts";
 
-/// An action that an operator can take.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+pub enum RemedyKind {
+    Wait,
+    Retry,
+    Release,
+    Park,
+    Promote,
+}
+
+impl RemedyKind {
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+}
+
+/// What one remedy would do, whether or not it is recommended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LaneRemedy {
-    /// One of `wait`, `retry`, `release`, `park` and `promote`.
-    pub name: &'static str,
+    pub kind: RemedyKind,
     /// The effect on the message and its followers, in whole sentences.
     pub effect: String,
-    /// What the command is for, as a short imperative. Empty if there is no command.
-    pub purpose: &'static str,
     /// How many rows become claimable, or `None` if that is not known.
     pub claimable_count: Option<i64>,
     /// How many rows still block the lane afterwards.
@@ -39,139 +54,9 @@ pub struct LaneRemedy {
 }
 
 impl LaneRemedy {
-    /// Whether the command makes the row itself claimable sooner than waiting does.
-    pub fn is_faster_than_waiting(&self) -> bool {
-        self.command.is_some() && self.claimable_count.is_none_or(|rows| rows > 0)
-    }
-
     /// Whether the remedy has any effect. One that has none is not worth suggesting.
-    pub fn has_effect(&self) -> bool {
+    fn has_effect(&self) -> bool {
         self.command.is_some() || self.claimable_count != Some(0)
-    }
-}
-
-/// Describes what waiting, retrying, releasing, parking and promoting would each do. Empty if
-/// nothing is wrong.
-pub(super) fn suggest_remedies(
-    lane: &LaneDiagnosis,
-    circumstances: &ServiceCircumstances,
-    service: Option<&str>,
-) -> Vec<LaneRemedy> {
-    let Some((facts, cause)) = &lane.subject else {
-        return Vec::new();
-    };
-    if !lane.is_blocked && !cause.needs_attention() {
-        return Vec::new();
-    }
-
-    let inputs = RemedyInputs {
-        lane,
-        facts,
-        cause,
-        circumstances,
-        service,
-    };
-    // Nobody should end a colleague's park without knowing its reason.
-    let is_park_unexplained =
-        matches!(cause, WaitCause::Parked) && circumstances.is_audit_log_hidden;
-    if facts.row.processed_at.is_some() || is_park_unexplained || inputs.is_only_service_at_fault()
-    {
-        return vec![inputs.wait()];
-    }
-    match cause {
-        WaitCause::InWave(_) => return vec![inputs.wait()],
-        WaitCause::SetAside(_) => return vec![inputs.wait(), inputs.retry()],
-        // It is due already, so a retry could only make it run twice.
-        WaitCause::LateLease { .. } if !lane.is_blocked => {
-            return vec![inputs.wait(), inputs.promote()];
-        }
-        _ => {}
-    }
-
-    vec![
-        inputs.wait(),
-        inputs.retry(),
-        inputs.release(),
-        inputs.park(),
-        inputs.promote(),
-    ]
-}
-
-/// Builds the command that ends the reader's own park of the lane's subject.
-///
-/// Returns `None` if unparking could run the message twice or lose it. Other advice covers those.
-pub(super) fn suggest_unpark(
-    lane: &LaneDiagnosis,
-    circumstances: &ServiceCircumstances,
-    service: Option<&str>,
-) -> Option<String> {
-    let (facts, cause) = lane.subject.as_ref()?;
-    let is_own = facts.parked_by.as_ref()?.is_own && !facts.wait.is_paused();
-    if !is_own || facts.row.at_most_once_schedule.is_some() || facts.row.is_rejected_by_broker() {
-        return None;
-    }
-
-    let inputs = RemedyInputs {
-        lane,
-        facts,
-        cause,
-        circumstances,
-        service,
-    };
-    let reset = inputs.is_out_of_attempts().then_some("--reset-attempts");
-    Some(inputs.format_command("unpark", reset.as_slice()))
-}
-
-/// Sorts the best remedy first, and those without effect last.
-pub(super) fn sort_by_usefulness(
-    remedies: &mut [LaneRemedy],
-    is_losing_messages: bool,
-    cause: &WaitCause,
-    verdict: Option<Verdict>,
-) {
-    let best = if is_losing_messages {
-        "park"
-    } else {
-        best_remedy(cause, verdict)
-    };
-    let rank = |remedy: &LaneRemedy| {
-        let helps = remedy.command.is_some() || remedy.name == "wait";
-        // Parking blocks a stream rather than freeing it.
-        (
-            Reverse(helps && remedy.name == best),
-            Reverse(remedy.has_effect()),
-            remedy.name == "park",
-        )
-    };
-
-    remedies.sort_by_key(rank);
-}
-
-/// The remedy for the cause if one is known, else the one that the error's verdict calls for.
-fn best_remedy(cause: &WaitCause, verdict: Option<Verdict>) -> &'static str {
-    match cause {
-        WaitCause::Obstructed(ClaimObstacle::StateMissing) | WaitCause::SetAside(_) => "retry",
-        WaitCause::Obstructed(ClaimObstacle::LeaseWithoutEnd { .. })
-        | WaitCause::DeadLease(DeadLease::InstanceGone { .. }) => "release",
-        WaitCause::Obstructed(
-            ClaimObstacle::EventMissing | ClaimObstacle::EventBodyMissing | ClaimObstacle::NoStream,
-        ) => "promote",
-        // Another retry is on its way, so an operator can only fix the cause or move it aside.
-        WaitCause::RetriedPastLimit(_) => "promote",
-        WaitCause::Parked
-        | WaitCause::AtMostOnce { .. }
-        | WaitCause::RetryScheduled(_)
-        | WaitCause::Unknown => {
-            match verdict {
-                // The message would fail again, or it is unknown whether it took effect.
-                Some(Verdict::Quarantine | Verdict::Compensate | Verdict::Probe) => "promote",
-                _ if !cause.is_stalled() => "wait",
-                Some(Verdict::Page) => "promote",
-                _ if matches!(cause, WaitCause::AtMostOnce { .. }) => "promote",
-                _ => "retry",
-            }
-        }
-        _ => "wait",
     }
 }
 
@@ -185,6 +70,34 @@ struct RemedyInputs<'a> {
 }
 
 impl RemedyInputs<'_> {
+    /// Describes the remedies that apply to the lane. Empty if nothing is wrong.
+    fn list_remedies(&self) -> Vec<LaneRemedy> {
+        if !self.lane.is_blocked && !self.cause.needs_attention() {
+            return Vec::new();
+        }
+
+        match self.cause {
+            _ if self.facts.row.processed_at.is_some() || self.is_only_service_at_fault() => {
+                vec![self.wait()]
+            }
+            // Nobody should end a colleague's park without knowing its reason.
+            WaitCause::Parked if self.circumstances.is_audit_log_hidden => vec![self.wait()],
+            WaitCause::InWave(_) => vec![self.wait()],
+            WaitCause::SetAside(_) => vec![self.wait(), self.retry()],
+            // It is due already, so a retry could only make it run twice.
+            WaitCause::LateLease { .. } if !self.lane.is_blocked => {
+                vec![self.wait(), self.promote()]
+            }
+            _ => vec![
+                self.wait(),
+                self.retry(),
+                self.release(),
+                self.promote(),
+                self.park(),
+            ],
+        }
+    }
+
     /// Whether only the service is at fault: the message never failed and was tried at most once.
     ///
     /// A message with more attempts may be what crashes the instances.
@@ -299,13 +212,6 @@ impl RemedyInputs<'_> {
         self.facts.has_no_attempts_left()
     }
 
-    fn keeps_failing(&self) -> bool {
-        self.facts
-            .wait
-            .lasting_failure(self.circumstances.now())
-            .is_some()
-    }
-
     /// Whether the row's lease and schedule allow a claim now.
     fn is_already_claimable(&self) -> bool {
         matches!(
@@ -347,7 +253,7 @@ impl RemedyInputs<'_> {
     }
 
     /// Builds a remedy that makes no row claimable.
-    fn ineffective_remedy(&self, name: &'static str, effect: &str) -> LaneRemedy {
+    fn ineffective_remedy(&self, kind: RemedyKind, effect: &str) -> LaneRemedy {
         let still_blocked_by = if self.lane.is_blocked {
             self.lane.counts.blockers
         } else {
@@ -355,9 +261,8 @@ impl RemedyInputs<'_> {
         };
 
         LaneRemedy {
-            name,
+            kind,
             effect: as_sentence(effect),
-            purpose: "",
             claimable_count: Some(0),
             remaining_blocker_count: still_blocked_by,
             command: None,
@@ -367,31 +272,31 @@ impl RemedyInputs<'_> {
     fn retry(&self) -> LaneRemedy {
         if self.facts.row.is_rejected_by_broker() {
             return self.ineffective_remedy(
-                "retry",
+                Retry,
                 "until the broker is fixed, this could delete it and its followers as sent",
             );
         }
         if self.facts.wait.is_paused() {
             return self.ineffective_remedy(
-                "retry",
+                Retry,
                 "this would use up an attempt while its type is paused",
             );
         }
         if self.facts.wait.is_scheduled_by_application() {
             return self.ineffective_remedy(
-                "retry",
+                Retry,
                 "this would send it before the time that the application chose",
             );
         }
         if self.has_other_obstacle() {
             return self.ineffective_remedy(
-                "retry",
+                Retry,
                 "this has no effect, because it isn't blocked by its schedule or its lease",
             );
         }
         if self.is_already_claimable() && !self.is_out_of_attempts() {
             return self
-                .ineffective_remedy("retry", "this has no effect, because it is ready to run");
+                .ineffective_remedy(Retry, "this has no effect, because it is ready to run");
         }
 
         let row = &self.facts.row;
@@ -404,86 +309,40 @@ impl RemedyInputs<'_> {
         }
 
         LaneRemedy {
-            name: "retry",
-            effect: self.with_followers(self.describe_effect_of_retry()),
-            purpose: self.retry_purpose(),
+            kind: Retry,
+            effect: self.with_followers(&self.describe_effect_of_retry()),
             claimable_count: self.freed_count_with_head(),
             remaining_blocker_count: self.remaining_blocker_count(),
             command: Some(self.format_command("retry", &flags)),
         }
     }
 
-    fn describe_effect_of_retry(&self) -> &'static str {
-        enum Start {
-            Now,
-            OnceClaiming,
-            OnceRunning,
-        }
-
+    fn describe_effect_of_retry(&self) -> String {
         let start = match self.circumstances.standstill_reason() {
-            None => Start::Now,
-            Some(_) if self.circumstances.has_live_instance() => Start::OnceClaiming,
-            Some(_) => Start::OnceRunning,
+            None => "now",
+            Some(_) if self.circumstances.has_live_instance() => "once the service claims work",
+            Some(_) => "once an instance is running",
         };
         let row = &self.facts.row;
-        let is_at_most_once = row.at_most_once_schedule.is_some();
 
-        match self.cause {
-            WaitCause::Obstructed(ClaimObstacle::StateMissing) => match start {
-                Start::Now => "Its missing row is created and it runs now.",
-                Start::OnceClaiming => {
-                    "Its missing row is created and it runs once the service claims work."
-                }
-                Start::OnceRunning => {
-                    "Its missing row is created and it runs once an instance is running."
-                }
-            },
-            _ if is_at_most_once && row.status.is_failed() => {
-                "It runs a second time, which breaks its at-most-once guarantee."
+        match row.at_most_once_schedule {
+            _ if row.is_state_missing => format!("Its missing row is created and it runs {start}."),
+            Some(_) if row.status.is_failed() => {
+                "It runs a second time, which breaks its at-most-once guarantee.".to_owned()
             }
-            _ if is_at_most_once => match start {
-                Start::Now => "It runs now, which may break its at-most-once guarantee.",
-                Start::OnceClaiming => {
-                    "It runs once the service claims work, which may break its at-most-once \
-                     guarantee."
-                }
-                Start::OnceRunning => {
-                    "It runs once an instance is running, which may break its at-most-once \
-                     guarantee."
-                }
-            },
-            _ => match start {
-                Start::Now => "It runs now.",
-                Start::OnceClaiming => "It runs once the service claims work.",
-                Start::OnceRunning => "It runs once an instance is running.",
-            },
-        }
-    }
-
-    fn retry_purpose(&self) -> &'static str {
-        match self.cause {
-            WaitCause::Obstructed(ClaimObstacle::StateMissing) => "create its missing row",
-            WaitCause::SetAside(_) => "bring it back, with those behind it",
-            _ if self.facts.row.at_most_once_schedule.is_some() => "risk running it twice",
-            _ if self.is_leased_to_live_instance() => "take it from its instance",
-            _ if self.lane.standstill.is_some() => "run it as soon as the service works again",
-            _ if is_untried(self.facts) => "run it now",
-            _ if self.keeps_failing() || self.facts.row.is_rejected_by_broker() => {
-                "retry it once the problem is fixed"
-            }
-            _ => "run it again now",
+            Some(_) => format!("It runs {start}, which may break its at-most-once guarantee."),
+            None => format!("It runs {start}."),
         }
     }
 
     fn release(&self) -> LaneRemedy {
         let row = &self.facts.row;
         if row.instance_id.is_none() {
-            return self
-                .ineffective_remedy("release", "this has no effect, because it has no lease");
+            return self.ineffective_remedy(Release, "this has no effect, because it has no lease");
         }
         if self.is_leased_to_live_instance() && row.lease_expiry.is_some() {
             return self.ineffective_remedy(
-                "release",
+                Release,
                 "this is refused, because it is leased to a live instance",
             );
         }
@@ -493,14 +352,14 @@ impl RemedyInputs<'_> {
             .is_some_and(|time| time > self.circumstances.now());
         if is_scheduled_later || self.has_other_obstacle() {
             return self.ineffective_remedy(
-                "release",
+                Release,
                 "its lease would be cleared, but that isn't what blocks it",
             );
         }
 
         if self.is_already_claimable() {
             return self.ineffective_remedy(
-                "release",
+                Release,
                 "this has no effect, because its lease has already expired",
             );
         }
@@ -512,9 +371,8 @@ impl RemedyInputs<'_> {
         };
 
         LaneRemedy {
-            name: "release",
+            kind: Release,
             effect: self.with_followers(&format!("its lease is cleared, and {next}")),
-            purpose: "clear its lease without waiting",
             claimable_count: claimable,
             remaining_blocker_count: self.remaining_blocker_count(),
             command: Some(self.format_command("release-lease", &[])),
@@ -525,13 +383,13 @@ impl RemedyInputs<'_> {
         let row = &self.facts.row;
         if matches!(self.cause, WaitCause::Coalescing { .. }) {
             return self.ineffective_remedy(
-                "park",
+                Park,
                 "this is refused, because it is scheduled as part of a group",
             );
         }
         if row.is_parked() {
             return self
-                .ineffective_remedy("park", "this has no effect, because it is already parked");
+                .ineffective_remedy(Park, "this has no effect, because it is already parked");
         }
 
         let effect = if row.table == WorkTable::Inbox && !row.is_unstored {
@@ -557,29 +415,27 @@ impl RemedyInputs<'_> {
 
         LaneRemedy {
             command: Some(self.format_command("park", &[])),
-            purpose: match row.table {
-                WorkTable::Perspective => "postpone its retry",
-                _ if row.is_rejected_by_broker() => "keep it and its followers from being lost",
-                _ if self.facts.lost_park.is_some() => "park it again",
-                WorkTable::Outbox if self.lane.may_have_followers => {
-                    "keep the order until there is a fix"
-                }
-                _ => "keep it from running for now",
-            },
-            ..self.ineffective_remedy("park", &effect)
+            ..self.ineffective_remedy(Park, &effect)
         }
+    }
+
+    /// Whether the only reason to promote the row is that it can't or must not run, so that no
+    /// later replay may include it. Only a person can know that about a parked message.
+    fn must_never_run(&self) -> bool {
+        *self.cause == WaitCause::Obstructed(ClaimObstacle::EventBodyMissing)
+            || self.facts.wait.is_scheduled_by_application() && self.facts.parked_by.is_none()
     }
 
     fn promote(&self) -> LaneRemedy {
         if self.facts.row.is_rejected_by_broker() {
             return self.ineffective_remedy(
-                "promote",
+                Promote,
                 "later messages of its stream would then be published, and could be lost",
             );
         }
         if self.facts.wait.is_paused() {
             return self.ineffective_remedy(
-                "promote",
+                Promote,
                 "it is paused, and would lose its place in its stream",
             );
         }
@@ -588,7 +444,7 @@ impl RemedyInputs<'_> {
             WaitCause::Obstructed(ClaimObstacle::StateMissing)
         ) {
             return self.ineffective_remedy(
-                "promote",
+                Promote,
                 "this is refused, because the service's dead-letter function would destroy it. \
                  Retry it first",
             );
@@ -596,46 +452,22 @@ impl RemedyInputs<'_> {
 
         if !self.circumstances.has_dead_letters() {
             return self.ineffective_remedy(
-                "promote",
+                Promote,
                 "this is not available, because the service doesn't store dead letters",
             );
         }
 
-        let mut flags = Vec::new();
-        let can_never_run = matches!(
-            self.cause,
-            WaitCause::Obstructed(ClaimObstacle::EventBodyMissing)
-        );
-        // These are promoted because they must not run, so no later replay may include them.
-        let is_given_up = can_never_run
-            || self.facts.parked_by.is_none()
-                && (matches!(self.cause, WaitCause::AtMostOnce { .. })
-                    || self.facts.wait.is_scheduled_by_application());
-        if is_given_up {
-            flags.push("--give-up");
-        }
-
-        let frees_others = self.freed_count() != Some(0);
-        let purpose = match (is_given_up, frees_others) {
-            (true, true) => "give it up, and let the others run",
-            (true, false) => "give it up",
-            _ if self.keeps_failing() => "dead-letter it if only this stream fails",
-            (false, true) => "dead-letter it, and let the others run",
-            (false, false) => "move it to the dead letters",
-        };
-
-        let fate = if is_given_up {
-            "given up"
+        let (flags, fate): (&[&str], _) = if self.must_never_run() {
+            (&["--give-up"], "given up")
         } else {
-            "put on hold"
+            (&[], "put on hold")
         };
         LaneRemedy {
-            name: "promote",
+            kind: Promote,
             effect: self.with_followers(&format!("it is dead-lettered and {fate}")),
-            purpose,
             claimable_count: self.freed_count(),
             remaining_blocker_count: self.remaining_blocker_count(),
-            command: Some(self.format_command("promote", &flags)),
+            command: Some(self.format_command("promote", flags)),
         }
     }
 }

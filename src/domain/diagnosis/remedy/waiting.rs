@@ -1,5 +1,6 @@
 //! Says what happens to a lane if nobody acts.
 
+use super::RemedyKind::Wait;
 use super::{LAST_CLAIM, LaneRemedy, RemedyInputs};
 use crate::base::instant::Instant;
 use crate::domain::diagnosis::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
@@ -11,7 +12,7 @@ use crate::domain::diagnosis::wording::describe_expiry;
 impl RemedyInputs<'_> {
     pub(super) fn wait(&self) -> LaneRemedy {
         let Some(effect) = self.describe_effect_of_waiting() else {
-            return self.ineffective_remedy("wait", &self.explain_futile_wait());
+            return self.ineffective_remedy(Wait, &self.explain_futile_wait());
         };
 
         // A row that is finished or out of attempts never becomes claimable for another run.
@@ -23,9 +24,8 @@ impl RemedyInputs<'_> {
         };
 
         LaneRemedy {
-            name: "wait",
+            kind: Wait,
             effect,
-            purpose: "",
             claimable_count: claimable,
             remaining_blocker_count: self.remaining_blocker_count(),
             command: None,

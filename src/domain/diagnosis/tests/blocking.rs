@@ -111,11 +111,12 @@ fn the_head_is_the_earliest_row_that_blocks() {
     );
 
     let remedies: Vec<_> = lane
+        .advice
         .remedies
         .iter()
         .map(|remedy| {
             (
-                remedy.name,
+                remedy.kind.name(),
                 remedy.claimable_count,
                 remedy.remaining_blocker_count,
                 remedy.command.is_some(),
@@ -133,11 +134,11 @@ fn the_head_is_the_earliest_row_that_blocks() {
         ]
     );
     assert!(
-        lane.remedies[2]
+        lane.advice.remedies[2]
             .effect
             .ends_with("1 more is still blocking."),
         "{}",
-        lane.remedies[2].effect
+        lane.advice.remedies[2].effect
     );
 }
 
@@ -190,7 +191,7 @@ fn a_row_that_waits_to_be_grouped_only_blocks_in_some_eras() {
         };
 
         let facts = lane_facts(Outbox, vec![head.clone(), row(Outbox, 5)], waiting(1));
-        let lane = diagnose(facts, &circumstances, None);
+        let lane = diagnose_and_advise(facts, &circumstances);
         assert_eq!(
             lane.status == LaneStatus::Blocked,
             grouped_rows_block,
@@ -200,13 +201,14 @@ fn a_row_that_waits_to_be_grouped_only_blocks_in_some_eras() {
 
         // The schedule belongs to the group, so the row needs no parking and resumes automatically.
         let offers_parking = lane
+            .advice
             .remedies
             .iter()
-            .any(|remedy| remedy.name == "park" && remedy.command.is_some());
+            .any(|remedy| remedy.kind.name() == "park" && remedy.command.is_some());
         assert!(
             !grouped_rows_block || !offers_parking,
             "{:?}",
-            lane.remedies
+            lane.advice.remedies
         );
         assert!(
             !lane.summary.contains("needs attention"),
@@ -243,11 +245,11 @@ fn an_event_without_a_commit_sequence_delays_its_followers() {
     // The message is healthy and needs no remedy.
     assert_eq!(remedy_names(&lane), ["wait"]);
     assert!(
-        lane.remedies[0]
+        lane.advice.remedies[0]
             .effect
             .contains("2 messages behind it can then run"),
         "{:?}",
-        lane.remedies
+        lane.advice.remedies
     );
 
     let just_stored = modified(row(Outbox, 0), |facts| {

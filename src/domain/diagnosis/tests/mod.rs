@@ -14,7 +14,6 @@ use uuid::Uuid;
 use super::*;
 use crate::base::instant::Instant;
 use crate::domain::attempt_limit::{AttemptLimit, RetryEnd};
-use crate::domain::judgement::{ErrorCause, ErrorClass, Verdict};
 use crate::domain::row_wait::{RecordedWait, RowWait};
 use crate::domain::status::MessageStatus;
 use crate::domain::tables::WorkTable::{self, Inbox, Outbox, Perspective};
@@ -22,17 +21,17 @@ use crate::domain::work_row::WorkRow;
 
 const LIVE: Uuid = Uuid::from_u128(1);
 const OTHER: Uuid = Uuid::from_u128(2);
-const GONE: Uuid = Uuid::from_u128(9);
+pub(super) const GONE: Uuid = Uuid::from_u128(9);
 
 fn now() -> Instant {
     Instant::from_unix_micros(1_764_000_000_000_000)
 }
 
-fn minutes_ago(minutes: u64) -> Instant {
+pub(super) fn minutes_ago(minutes: u64) -> Instant {
     now().saturating_sub(Duration::from_secs(minutes * 60))
 }
 
-fn minutes_ahead(minutes: u64) -> Instant {
+pub(super) fn minutes_ahead(minutes: u64) -> Instant {
     now().saturating_add(Duration::from_secs(minutes * 60))
 }
 
@@ -48,7 +47,7 @@ fn instance(id: Uuid, live: bool) -> InstanceFacts {
 }
 
 /// A service with one live instance and one dead one.
-fn circumstances() -> ServiceCircumstances {
+pub(super) fn circumstances() -> ServiceCircumstances {
     ServiceCircumstances {
         now: Some(now()),
         instances: vec![instance(LIVE, true), instance(GONE, false)],
@@ -58,7 +57,7 @@ fn circumstances() -> ServiceCircumstances {
 }
 
 /// An unleased row stored `minutes` ago. Newer rows have greater ids.
-fn row(table: WorkTable, minutes: u64) -> RowFacts {
+pub(super) fn row(table: WorkTable, minutes: u64) -> RowFacts {
     let id = Uuid::from_u128(0x1000 - u128::from(minutes));
     let is_projection = table == WorkTable::Perspective;
     RowFacts {
@@ -114,7 +113,7 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
     }
 }
 
-fn modified(mut facts: RowFacts, change: impl FnOnce(&mut RowFacts)) -> RowFacts {
+pub(super) fn modified(mut facts: RowFacts, change: impl FnOnce(&mut RowFacts)) -> RowFacts {
     change(&mut facts);
     facts.wait = RowWait::new(&facts.row, RecordedWait::default(), minutes_ago(0));
     facts
@@ -145,14 +144,14 @@ fn blockers(blockers: i64) -> LaneCounts {
     }
 }
 
-fn waiting(rows: i64) -> LaneCounts {
+pub(super) fn waiting(rows: i64) -> LaneCounts {
     LaneCounts {
         waiting: Some(rows),
         ..LaneCounts::default()
     }
 }
 
-fn lane_facts(table: WorkTable, rows: Vec<RowFacts>, counts: LaneCounts) -> LaneFacts {
+pub(super) fn lane_facts(table: WorkTable, rows: Vec<RowFacts>, counts: LaneCounts) -> LaneFacts {
     let perspective = rows
         .first()
         .and_then(|facts| facts.row.perspective_name.clone());
@@ -164,17 +163,28 @@ fn lane_facts(table: WorkTable, rows: Vec<RowFacts>, counts: LaneCounts) -> Lane
     }
 }
 
+fn diagnose_and_advise(facts: LaneFacts, circumstances: &ServiceCircumstances) -> LaneDiagnosis {
+    let mut lane = diagnose(facts, circumstances);
+    lane.advice = advise_on_lane(&lane, None, circumstances, None);
+    lane
+}
+
 fn diagnose_lane(table: WorkTable, rows: Vec<RowFacts>, counts: LaneCounts) -> LaneDiagnosis {
-    diagnose(lane_facts(table, rows, counts), &circumstances(), None)
+    diagnose_and_advise(lane_facts(table, rows, counts), &circumstances())
 }
 
 fn remedy<'a>(lane: &'a LaneDiagnosis, name: &str) -> &'a LaneRemedy {
-    lane.remedies
+    lane.advice
+        .remedies
         .iter()
-        .find(|remedy| remedy.name == name)
+        .find(|remedy| remedy.kind.name() == name)
         .unwrap()
 }
 
 fn remedy_names(lane: &LaneDiagnosis) -> Vec<&'static str> {
-    lane.remedies.iter().map(|remedy| remedy.name).collect()
+    lane.advice
+        .remedies
+        .iter()
+        .map(|remedy| remedy.kind.name())
+        .collect()
 }

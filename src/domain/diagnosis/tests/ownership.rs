@@ -72,7 +72,7 @@ fn lane_owned_by_gone(
         facts.owner = owned_by(GONE, None);
     });
     let facts = lane_facts(Perspective, vec![modified(facts, change)], waiting(3));
-    diagnose(facts, circumstances, None)
+    diagnose_and_advise(facts, circumstances)
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
              its streams in 14m at the latest."
         )
     );
-    assert_eq!(lane.remedies[0].claimable_count, Some(3));
+    assert_eq!(lane.advice.remedies[0].claimable_count, Some(3));
 
     // Removing the instance frees its leases.
     let lane = lane_owned_by_gone(&circumstances_with(minutes_ago(6), 30), |facts| {
@@ -186,9 +186,9 @@ fn without_live_instances_the_advice_is_to_start_the_service() {
         );
         assert_eq!(remedy_names(&lane), ["wait"]);
         assert!(
-            lane.remedies[0].effect.contains("start an instance"),
+            lane.advice.remedies[0].effect.contains("start an instance"),
             "{:?}",
-            lane.remedies
+            lane.advice.remedies
         );
     }
 

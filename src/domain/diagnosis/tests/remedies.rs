@@ -1,4 +1,4 @@
-//! Tests which remedies are offered, and in which order.
+//! Tests what each remedy would do.
 
 use super::*;
 
@@ -21,8 +21,9 @@ fn remedies_are_complete_commands() {
             ..LaneCounts::default()
         },
     );
-    let lane = diagnose(facts, &circumstances(), None);
+    let lane = diagnose_and_advise(facts, &circumstances());
     let commands: Vec<_> = lane
+        .advice
         .remedies
         .into_iter()
         .filter_map(|remedy| remedy.command)
@@ -55,6 +56,7 @@ fn a_live_lease_needs_the_steal_flag_whatever_the_cause() {
     ] {
         let lane = lane_with(schedule, expiry);
         for command in lane
+            .advice
             .remedies
             .iter()
             .filter_map(|remedy| remedy.command.as_ref())
@@ -71,7 +73,7 @@ fn a_live_lease_needs_the_steal_flag_whatever_the_cause() {
     }
 
     let expired = lane_with(Some(Instant::Infinity), Some(minutes_ago(1)));
-    assert!(expired.remedies.iter().all(|remedy| {
+    assert!(expired.advice.remedies.iter().all(|remedy| {
         remedy
             .command
             .as_ref()
@@ -103,10 +105,11 @@ fn a_row_that_can_never_finish_can_only_be_promoted_or_parked() {
     assert_eq!(lane.status, LaneStatus::Stalled);
 
     let with_command: Vec<_> = lane
+        .advice
         .remedies
         .iter()
         .filter(|remedy| remedy.command.is_some())
-        .map(|remedy| remedy.name)
+        .map(|remedy| remedy.kind.name())
         .collect();
     assert_eq!(with_command, ["promote", "park"]);
 }
@@ -118,15 +121,15 @@ fn a_finished_row_gets_no_command() {
         facts.row.scheduled_for = Some(Instant::Infinity);
     });
     let lane = diagnose_lane(Perspective, vec![facts], blockers(1));
-    assert_eq!(lane.remedies.len(), 1);
-    assert!(lane.remedies[0].command.is_none());
+    assert_eq!(lane.advice.remedies.len(), 1);
+    assert!(lane.advice.remedies[0].command.is_none());
 }
 
 #[test]
 fn a_lane_that_moves_needs_no_remedy() {
     let lane = diagnose_lane(Outbox, vec![row(Outbox, 0)], waiting(1));
     assert_eq!(lane.status, LaneStatus::Moving);
-    assert!(lane.remedies.is_empty());
+    assert!(lane.advice.remedies.is_empty());
     assert!(lane.summary.starts_with("The outbox is not stuck."));
 }
 
@@ -155,7 +158,7 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
             lacks_dead_letters,
             ..circumstances()
         };
-        let lane = diagnose(facts, &circumstances, None);
+        let lane = diagnose_and_advise(facts, &circumstances);
 
         let wait = remedy(&lane, "wait").clone();
 
@@ -179,34 +182,6 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
 }
 
 #[test]
-fn the_remedy_that_fits_the_verdict_on_the_error_comes_first() {
-    let first_remedy = |schedule, verdict| {
-        let head = modified(row(Outbox, 8), |facts| {
-            facts.row.scheduled_for = Some(schedule);
-            facts.row.status = MessageStatus::FAILED;
-        });
-        let mut lane = diagnose_lane(Outbox, vec![head], blockers(1));
-        lane.rank_remedies(verdict);
-        lane.remedies[0].name
-    };
-
-    for (schedule, verdict, expected) in [
-        (minutes_ahead(4), Some(Verdict::Retry), "wait"),
-        (minutes_ahead(4), Some(Verdict::Quarantine), "promote"),
-        (minutes_ahead(4), None, "wait"),
-        (Instant::Infinity, Some(Verdict::Retry), "retry"),
-        (Instant::Infinity, Some(Verdict::Compensate), "promote"),
-        (Instant::Infinity, None, "retry"),
-    ] {
-        assert_eq!(
-            first_remedy(schedule, verdict),
-            expected,
-            "{schedule:?} {verdict:?}"
-        );
-    }
-}
-
-#[test]
 fn no_retry_is_promised_after_the_last_attempt() {
     let out_of_attempts = modified(row(Outbox, 8), |facts| facts.row.attempts = 11);
     let facts = lane_facts(Outbox, vec![out_of_attempts], blockers(1));
@@ -214,7 +189,7 @@ fn no_retry_is_promised_after_the_last_attempt() {
         lacks_dead_letters: false,
         ..circumstances()
     };
-    let lane = diagnose(facts, &circumstances, None);
+    let lane = diagnose_and_advise(facts, &circumstances);
     assert!(
         lane.summary.contains("has no attempts left"),
         "{}",
@@ -227,44 +202,4 @@ fn no_retry_is_promised_after_the_last_attempt() {
         retry.command.as_ref().unwrap().contains("--reset-attempts"),
         "{retry:?}"
     );
-}
-
-#[test]
-fn park_comes_first_only_if_it_keeps_followers_behind_a_message_that_needs_a_fix() {
-    use ErrorCause::{NeedsAFix, Transient};
-
-    let soon = minutes_ahead(4);
-    for (table, attempts, schedule, has_follower, cause, expected) in [
-        (Outbox, 3, soon, true, NeedsAFix, true),
-        (Outbox, 10, soon, true, NeedsAFix, true),
-        (Outbox, 10, minutes_ago(7), true, NeedsAFix, true),
-        (Outbox, 10, minutes_ago(7), false, NeedsAFix, false),
-        (Outbox, 10, soon, false, NeedsAFix, false),
-        (Outbox, 10, soon, true, Transient, false),
-        (Outbox, 10, Instant::Infinity, true, NeedsAFix, false),
-        (Inbox, 10, soon, true, NeedsAFix, false),
-        (Perspective, 10, soon, true, NeedsAFix, false),
-    ] {
-        let head = modified(scheduled(table, 8, schedule), |facts| {
-            facts.row.attempts = attempts;
-            facts.row.status = MessageStatus::FAILED;
-        });
-        let mut rows = vec![head];
-        rows.extend(has_follower.then(|| row(table, 7)));
-        let counts = LaneCounts {
-            followers: Some(has_follower.into()),
-            ..waiting(1 + i64::from(has_follower))
-        };
-
-        let mut lane = diagnose_lane(table, rows, counts);
-        let verdict = Verdict::Quarantine;
-        lane.advise_for(Some(ErrorClass { verdict, cause }), now());
-
-        let is_first = remedy_names(&lane).first() == Some(&"park");
-        assert_eq!(
-            (lane.suggests_park, is_first),
-            (expected, expected),
-            "{table:?} {attempts} {schedule:?} {has_follower} {cause:?}"
-        );
-    }
 }

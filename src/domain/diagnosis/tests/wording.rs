@@ -21,7 +21,11 @@ fn a_lease_or_lock_without_an_expiry_is_said_to_never_expire() {
 
     for (facts, is_stalled) in [(leased(LIVE), false), (leased(GONE), true), (locked, false)] {
         let lane = diagnose_lane(Perspective, vec![facts], LaneCounts::default());
-        let effects = lane.remedies.iter().map(|remedy| remedy.effect.clone());
+        let effects = lane
+            .advice
+            .remedies
+            .iter()
+            .map(|remedy| remedy.effect.clone());
         let texts: Vec<String> = effects
             .chain(lane.explanation())
             .chain([lane.summary])
@@ -127,7 +131,7 @@ fn the_requested_message_is_described_when_it_is_not_first() {
             ..lane_facts(Outbox, vec![head.clone(), requested.clone()], counts)
         };
 
-        diagnose(facts, &circumstances(), None).requested_row_state
+        diagnose_and_advise(facts, &circumstances()).requested_row_state
     };
     assert_eq!(
         state_of(id),
@@ -151,7 +155,7 @@ fn a_service_without_dead_letters_is_not_said_to_dead_letter() {
             facts.retry_end.limit = AttemptLimit::Unlimited;
         });
         let facts = lane_facts(Outbox, vec![facts], waiting(1));
-        let lane = diagnose(facts, &circumstances, None);
+        let lane = diagnose_and_advise(facts, &circumstances);
 
         let text = format!(
             "{} {:?} {:?}",

@@ -9,12 +9,10 @@ use super::item::{Item, ListedLetter};
 use super::problem::ProblemId;
 use super::selection::Selection;
 use crate::base::ids::IdSpace;
-use crate::commands::stream::blocked::queue::{
-    at_most_once_row, deliberate_park, is_scheduled_by_application,
-};
-use crate::domain::diagnosis::LaneDiagnosis;
+use crate::domain::diagnosis::{LaneAction, LaneDiagnosis, RemedyKind, advise_on_row};
 use crate::domain::error_activity::{ActivitySummary, ErrorActivity};
 use crate::domain::judgement::ErrorCause;
+use crate::domain::work_row::WorkRow;
 use crate::output::format::Screen;
 use crate::sagas::commands::saga::list::SagaRow;
 use crate::sagas::commands::saga::show::SagaDetails;
@@ -118,38 +116,17 @@ impl SelectionFacts {
     }
 
     /// The keys that would deal with the selection, the best one first.
-    pub fn preferred_keys(&self, selection: &Selection) -> &'static [ActionKey] {
-        use ActionKey::{Abandon, Approve, Compensate, Pause, Promote, Run};
+    pub fn preferred_keys(&self, selection: &Selection) -> Vec<ActionKey> {
+        use ActionKey::{Abandon, Approve, Compensate, Pause, Run};
 
-        let is_transient = self.cause() == Some(ErrorCause::Transient);
-        match (
+        let keys: &[ActionKey] = match (
             selection.problem.id,
             selection.items.first().map(|item| &**item),
         ) {
             _ if selection.is_about_invariants() => &[Compensate, Run],
             (ProblemId::OnHold | ProblemId::Promoted | ProblemId::AutomaticRetries, _)
             | (_, None) => &[],
-            (_, Some(Item::Message(message))) => {
-                let lane = self.lane_led_by(message.row.message_id);
-                match lane.and_then(|lane| lane.remedies.first()) {
-                    _ if message.row.is_rejected_by_broker() && !message.row.is_parked() => {
-                        &[Pause]
-                    }
-                    // Whoever parked it has to agree first.
-                    _ if lane.and_then(deliberate_park).is_some() => &[],
-                    _ if lane.and_then(at_most_once_row).is_some() => &[],
-                    _ if lane
-                        .is_some_and(|it| it.is_paused() || is_scheduled_by_application(it)) =>
-                    {
-                        &[]
-                    }
-                    Some(best) if best.name == "park" => &[Pause, Promote],
-                    Some(best) if best.name == "retry" => &[Run, Promote],
-                    _ if message.row.tries() == 0 && lane.is_none() => &[],
-                    None if is_transient => &[Run, Promote],
-                    _ => &[Promote],
-                }
-            }
+            (_, Some(Item::Message(message))) => return self.keys_for_message(&message.row),
             (_, Some(Item::DeadLetter(_) | Item::Group(_))) => match self.cause() {
                 Some(cause) if self.activity().favors_replay(cause) => &[Run, Pause],
                 Some(ErrorCause::Rejected) => &[Abandon, Pause],
@@ -162,6 +139,33 @@ impl SelectionFacts {
             (_, Some(Item::Saga(_))) => &[Compensate],
             (_, Some(Item::Operation(_))) => &[Approve, Run],
             (_, Some(Item::Finding(_) | Item::Change(_))) => &[],
+        };
+        keys.to_vec()
+    }
+
+    /// Turns the advice on a queued message into keys.
+    fn keys_for_message(&self, row: &WorkRow) -> Vec<ActionKey> {
+        let actions = match self.lane_led_by(row.message_id).map(|lane| &lane.advice) {
+            Some(advice) if !advice.remedies.is_empty() => {
+                advice.steps.iter().map(|step| step.action).collect()
+            }
+            _ => advise_on_row(row, self.cause()).to_vec(),
+        };
+
+        let mut keys = Vec::new();
+        for action in actions {
+            match action {
+                LaneAction::Apply(RemedyKind::Retry) => keys.push(ActionKey::Run),
+                LaneAction::Apply(RemedyKind::Park) => keys.push(ActionKey::Pause),
+                LaneAction::Apply(RemedyKind::Promote) => keys.push(ActionKey::Promote),
+                LaneAction::Apply(RemedyKind::Wait | RemedyKind::Release) => {}
+                // The later steps depend on what a person finds out.
+                LaneAction::ReadReason
+                | LaneAction::Inspect
+                | LaneAction::ShowBacklog
+                | LaneAction::Unpark => break,
+            }
         }
+        keys
     }
 }

@@ -14,6 +14,7 @@ use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::signature::signature;
 use crate::error::Result;
+use crate::reporting::lanes::fetch_lane_of;
 use crate::reporting::verdicts::{judge_dead_letters, judge_rows};
 use crate::sagas::commands::saga::sources::SagaWithDefinition;
 use crate::sagas::commands::{finding, saga};
@@ -147,7 +148,6 @@ async fn add_message_facts(
     let rules = verdict_rules(context);
     let rows = Vec::from_iter(messages.iter().map(|message| &message.row));
     let reader = context.reader();
-    let settings = &context.settings;
 
     let read = async |tx: &mut ReadTx<'_>| {
         let needs_verdicts = true;
@@ -156,10 +156,7 @@ async fn add_message_facts(
             return Ok((judged, None));
         };
 
-        let lanes =
-            explain::fetch_blocked_lanes(tx, row.message_id, row.table, settings, &reader).await?;
-        let mut lanes = lanes.into_iter();
-        Ok((judged, lanes.find(|lane| lane.is_about(row.message_id))))
+        Ok((judged, fetch_lane_of(tx, row, &rules, &reader).await?))
     };
     let (judged, lane) = context.store.read(read).await?;
 

@@ -69,8 +69,8 @@ pub(super) fn describe_lack_of_access(input: &DetailsInput<'_>) -> Option<Text> 
         return None;
     }
 
-    let mut keys = input.facts?.preferred_keys(selection).iter();
-    let command = keys.find_map(|key| board.key_command(*key, selection).ok())?;
+    let mut keys = input.facts?.preferred_keys(selection).into_iter();
+    let command = keys.find_map(|key| board.key_command(key, selection).ok())?;
     let refusal = board.access.refusal(&command.command.outline()?)?;
     Some(Text::from(refusal).toned(Tone::Warning))
 }

@@ -5,9 +5,9 @@ use std::time::Duration;
 use super::{Details, DetailsInput, advice, count_values, others};
 use crate::base::duration::format_coarse;
 use crate::base::text::counted;
-use crate::commands::stream::blocked::queue;
 use crate::domain::diagnosis::LaneDiagnosis;
 use crate::output::format::{Entry, Screen, Text, short_type};
+use crate::reporting::lanes::draw::{describe_backlog, draw_lane};
 use crate::triage::screen::model::facts::SelectionBackground;
 use crate::triage::screen::model::item::QueuedMessage;
 use crate::triage::screen::model::problem::ProblemId;
@@ -46,7 +46,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, message: &QueuedMessage) ->
         "Reason",
         parking.map(|parking| input.brief(Text::data(&parking.reason))),
     );
-    let backlog = lane.and_then(|lane| queue::describe_backlog(lane, input.layout));
+    let backlog = lane.and_then(|lane| describe_backlog(lane, input.layout));
     details.field("Blocks", backlog.map(Text::from));
 
     details.advice = match input.selection.problem.id {
@@ -99,11 +99,11 @@ fn draw_appendix(
     if let Some(lane) = lane {
         // The advice on the error is above.
         let cause = None;
-        screen.append(queue::draw_lane(lane, cause, input.layout));
+        screen.append(draw_lane(lane, cause, input.layout));
 
-        let steps = queue::remedy_steps(lane).into_iter();
-        let steps = steps.map(|step| {
-            Entry::new(Text::command_line(step.line)).details([Text::muted(step.purpose)])
+        let steps = lane.advice.steps.iter().map(|step| {
+            Entry::new(Text::command_line(step.command.clone()))
+                .details([Text::muted(step.purpose)])
         });
         screen.gap().entries(steps);
     }
