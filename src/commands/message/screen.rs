@@ -36,7 +36,8 @@ struct PlaceDescription {
     forecast: Vec<String>,
     /// The last error of a queued message. That of a dead letter is in the history.
     error: Option<String>,
-    steps: Vec<NextStep>,
+    /// The screen that says what to do about it.
+    link: Option<NextStep>,
 }
 
 pub(super) fn draw(message: &InService<MessageDetails>, layout: &Layout) -> Screen {
@@ -86,14 +87,14 @@ pub(super) fn draw(message: &InService<MessageDetails>, layout: &Layout) -> Scre
     screen
 }
 
-/// The commands for the places that hold the message, the most urgent first.
+/// Links to the screens about the places that hold the message, the most urgent first.
 pub(super) fn next_steps(message: &InService<MessageDetails>) -> Vec<NextStep> {
     // The other places would only add the same commands for the message's projections.
     let places = list_places(message, &Layout::default());
     places
         .into_iter()
         .take(2)
-        .flat_map(|place| place.steps)
+        .filter_map(|place| place.link)
         .collect()
 }
 
@@ -127,11 +128,14 @@ fn list_places(message: &InService<MessageDetails>, layout: &Layout) -> Vec<Plac
 }
 
 fn queue_place(row: &WorkRow, outlook: QueueOutlook, service: &str) -> PlaceDescription {
-    let urgency = match &outlook.remedy {
-        _ if row.processed_at.is_some() => PlaceUrgency::Settled,
-        Some(_) => PlaceUrgency::NeedsOperator,
-        None if row.status.is_failed() => PlaceUrgency::Failed,
-        None => PlaceUrgency::Waiting,
+    let urgency = if row.processed_at.is_some() {
+        PlaceUrgency::Settled
+    } else if outlook.needs_operator {
+        PlaceUrgency::NeedsOperator
+    } else if row.status.is_failed() {
+        PlaceUrgency::Failed
+    } else {
+        PlaceUrgency::Waiting
     };
 
     let queue = describe_queue(row.table, row.perspective_name.as_deref());
@@ -140,16 +144,14 @@ fn queue_place(row: &WorkRow, outlook: QueueOutlook, service: &str) -> PlaceDesc
         state += &format!(", after {}", counted(row.tries(), "attempt", "attempts"));
     }
 
-    let explain = (urgency != PlaceUrgency::Settled).then(|| {
-        (
-            command!("stream blocked {}", row.message_id),
-            "see its place in the queue",
-        )
-    });
-    let steps = explain
-        .into_iter()
-        .chain(outlook.remedy)
-        .map(|(command, purpose)| NextStep::new(&command.for_service(service), purpose));
+    let explain = command!("stream blocked {}", row.message_id).for_service(service);
+    let link = match urgency {
+        PlaceUrgency::NeedsOperator => Some(NextStep::new(&explain, "see what its stream needs")),
+        PlaceUrgency::Failed | PlaceUrgency::Waiting => {
+            Some(NextStep::new(&explain, "see its place in the queue"))
+        }
+        PlaceUrgency::Settled => None,
+    };
 
     PlaceDescription {
         urgency,
@@ -160,7 +162,7 @@ fn queue_place(row: &WorkRow, outlook: QueueOutlook, service: &str) -> PlaceDesc
             .as_deref()
             .map(short_headline)
             .filter(|error| !error.is_empty()),
-        steps: steps.collect(),
+        link,
     }
 }
 
@@ -214,7 +216,7 @@ fn dead_letter_place(letter: &DeadLetter, service: &str, layout: &Layout) -> Pla
         state: format!("is a dead letter{projection} ({id})"),
         forecast: vec![forecast],
         error: None,
-        steps: vec![NextStep::new(&show, "look at the dead letter")],
+        link: Some(NextStep::new(&show, "look at the dead letter")),
     }
 }
 

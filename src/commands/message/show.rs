@@ -6,10 +6,7 @@ use uuid::Uuid;
 use super::report::read_full_error;
 use super::screen;
 use crate::base::instant::Instant;
-use crate::base::sentences::Sentences;
 use crate::base::sentences::as_sentence;
-use crate::changes::verbs::replay::preview_replays;
-use crate::commands::dlq;
 use crate::domain::change::ChangeAction;
 use crate::domain::correlation::Correlation;
 use crate::domain::diagnosis::UNSUPPORTED_SERVICE;
@@ -21,7 +18,7 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, lookup_status};
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, Field, InService, NestedRows, NextStep, ReportKind, ReportShape, Screen, Summary,
+    Cell, Column, Field, InService, NestedRows, ReportKind, ReportShape, Screen, Summary,
     short_type,
 };
 use crate::reporting::answer::show_answer;
@@ -96,15 +93,10 @@ impl MessageShowArgs {
         }
         notes.dedup();
 
-        let mut steps = Vec::new();
-        if let [only] = rows.as_slice()
-            && context.console.layout().is_human_readable()
-        {
-            let replay = advise_replay(context, &only.service, &only.trace).await?;
-            steps = screen::next_steps(only);
-            steps.extend(replay.step);
-            notes.extend(replay.caveat);
-        }
+        let steps = match rows.as_slice() {
+            [only] => screen::next_steps(only),
+            _ => Vec::new(),
+        };
 
         viewed
             .record(
@@ -143,64 +135,6 @@ pub(super) fn describe_malformed(words: &[String]) -> Vec<String> {
         .collect()
 }
 
-#[derive(Default)]
-struct ReplayAdvice {
-    step: Option<NextStep>,
-    /// Whether to replay it, and what would keep a replay from working.
-    caveat: Option<String>,
-}
-
-/// Repeats the advice of `dlq show` about the message's dead letter, unless the message is still queued.
-async fn advise_replay(
-    context: &mut Context<'_>,
-    service: &str,
-    trace: &MessageTrace,
-) -> Result<ReplayAdvice> {
-    // In era B, `service` may be the schema of the shared dead letters, which is no service.
-    let read_name = async |tx: &mut ReadTx<'_>| Ok(tx.capabilities().service.clone());
-    let in_scope = context.store.read_each(read_name).await?;
-    let service = match &in_scope[..] {
-        [only] => only,
-        _ if in_scope.iter().any(|name| name == service) => service,
-        _ => return Ok(ReplayAdvice::default()),
-    };
-
-    let newest = trace
-        .dead_letters
-        .first()
-        .map(|row| row.letter.dead_letter_id);
-    let find_damaged =
-        async |tx: &mut ReadTx<'_>| damage::find_retried_by_service(tx, newest.as_slice()).await;
-    let damaged = context.store.read_service(service, find_damaged).await?;
-    if !damaged.is_empty() {
-        return Ok(ReplayAdvice {
-            step: None,
-            caveat: Some(damage::WAS_DAMAGED.to_owned()),
-        });
-    }
-
-    let is_queued = trace.work_rows.iter().any(|row| row.processed_at.is_none());
-    let Some(id) = trace.open_dead_letter().filter(|_| !is_queued) else {
-        return Ok(ReplayAdvice::default());
-    };
-
-    let letters = [(service.to_owned(), id)];
-    let previews = preview_replays(context, &letters).await?;
-    let advice = dlq::show::advise(context, service, &[id], &previews).await?;
-    let Some(advice) = advice.get(&id).cloned() else {
-        return Ok(ReplayAdvice::default());
-    };
-
-    let show = command!("dlq show {id}").for_service(service);
-    let sentences = Sentences::from_iter(advice.sentence.into_iter().chain(advice.obstacle));
-    Ok(ReplayAdvice {
-        step: advice
-            .step
-            .or_else(|| Some(NextStep::new(&show, "look at its dead letter"))),
-        caveat: Some(sentences.to_string()).filter(|text| !text.is_empty()),
-    })
-}
-
 impl TracedMessage {
     async fn read(
         tx: &mut ReadTx<'_>,
@@ -229,6 +163,9 @@ impl TracedMessage {
         let service = tx.capabilities().service.clone();
         let mut remarks = describe_lost_parks(tx, &trace).await?;
         remarks.extend(read_indirect_delays(tx, &trace, &service).await?);
+        if was_damaged(tx, &trace).await? {
+            remarks.push(damage::WAS_DAMAGED.to_owned());
+        }
         if !trace.keeps_dead_letters {
             remarks.push(UNSUPPORTED_SERVICE.to_owned());
         }
@@ -397,6 +334,15 @@ async fn read_indirect_delays(
     }
 
     Ok(notes)
+}
+
+/// Whether the service damaged the message when it retried its newest dead letter.
+async fn was_damaged(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<bool> {
+    let Some(newest) = trace.dead_letters.first() else {
+        return Ok(false);
+    };
+    let damaged = damage::find_retried_by_service(tx, &[newest.letter.dead_letter_id]).await?;
+    Ok(!damaged.is_empty())
 }
 
 /// Describes the parks of the message that should still last, but don't.

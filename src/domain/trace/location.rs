@@ -1,10 +1,8 @@
 //! Describes where a message is, reporting only what the rows show.
 
-use uuid::Uuid;
-
 use super::MessageTrace;
 use crate::base::text::counted;
-use crate::domain::dead_letter::{DeadLetter, NextRecovery};
+use crate::domain::dead_letter::DeadLetter;
 use crate::domain::work_row::WorkRow;
 
 impl MessageTrace {
@@ -29,12 +27,6 @@ impl MessageTrace {
         }
 
         locations
-    }
-
-    /// The newest dead letter from which the message could be requeued.
-    pub fn open_dead_letter(&self) -> Option<Uuid> {
-        let letter = self.unrecovered_dead_letters().next()?;
-        (letter.next_recovery != NextRecovery::InQueue).then_some(letter.dead_letter_id)
     }
 
     /// The dead letters that were neither requeued for good nor replaced, newest first.

@@ -11,11 +11,10 @@ use crate::domain::diagnosis::describe_queue;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::overtaking::PROJECTION_CAVEAT;
 use crate::domain::postponement::PostponementKind;
-use crate::domain::rerun::BREAK_AT_MOST_ONCE;
 use crate::domain::row_wait::RowWait;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
-use crate::invocation::suggest::{SuggestedCommand, command};
+use crate::invocation::suggest::command;
 
 /// What happens next to one work row.
 pub struct QueueOutlook {
@@ -23,8 +22,8 @@ pub struct QueueOutlook {
     pub state: &'static str,
     /// Whole sentences about what happens next.
     pub forecast: Vec<String>,
-    /// The command that lets the message move on, and its purpose. Set if it won't run otherwise.
-    pub remedy: Option<(SuggestedCommand, &'static str)>,
+    /// Whether it won't run, or will be lost, unless someone acts.
+    pub needs_operator: bool,
 }
 
 impl QueueOutlook {
@@ -32,14 +31,14 @@ impl QueueOutlook {
         Self {
             state,
             forecast: vec![forecast.into()],
-            remedy: None,
+            needs_operator: false,
         }
     }
 
-    fn with_remedy(self, command: SuggestedCommand, purpose: &'static str) -> Self {
+    fn needing_operator(state: &'static str, forecast: impl Into<String>) -> Self {
         Self {
-            remedy: Some((command, purpose)),
-            ..self
+            needs_operator: true,
+            ..Self::new(state, forecast)
         }
     }
 }
@@ -53,18 +52,11 @@ impl MessageTrace {
             sentences.push(format!("It {} in {queue}.", outlook.state));
             sentences.extend(outlook.forecast);
 
-            let explain = || {
-                (
-                    command!("stream blocked {}", row.message_id),
-                    "see why it waits",
-                )
-            };
-            let is_waiting = row.processed_at.is_none() && !row.is_leased(now);
-            if let Some((command, purpose)) = outlook.remedy.or_else(|| is_waiting.then(explain)) {
-                sentences.push(format!(
-                    "Run {} to {purpose}.",
-                    command.for_service(service)
-                ));
+            let explain = command!("stream blocked {}", row.message_id).for_service(service);
+            if outlook.needs_operator {
+                sentences.push(format!("Run {explain} to see what its stream needs."));
+            } else if row.processed_at.is_none() && !row.is_leased(now) {
+                sentences.push(format!("Run {explain} to see why it waits."));
             }
         }
 
@@ -102,13 +94,12 @@ impl MessageTrace {
         } else if row.processed_at.is_some() {
             QueueOutlook::new("was processed", "Nothing more will happen to it there.")
         } else if row.is_state_missing {
-            QueueOutlook::new(
+            QueueOutlook::needing_operator(
                 "is stuck",
                 "No instance can see it, because its wh_inbox_state row is missing.",
             )
-            .with_remedy(self.row_command("retry", row, ""), "create its missing row")
         } else if row.is_parked() {
-            self.parked_outlook(row)
+            parked_outlook(row)
         } else if row.has_aside_mark() && row.scheduled_for > Some(now) {
             QueueOutlook::new(
                 "is set aside",
@@ -139,42 +130,6 @@ impl MessageTrace {
         self.may_skip_streamless_rows && row.table == WorkTable::Inbox && row.stream_id.is_none()
     }
 
-    fn is_out_of_attempts(&self, row: &WorkRow) -> bool {
-        self.retry_ends.of(row).limit.is_reached_by(row)
-    }
-
-    fn parked_outlook(&self, row: &WorkRow) -> QueueOutlook {
-        // The service parks an occurrence when it fails; one that an operator parked may never have
-        // run.
-        if let Some(schedule) = &row.at_most_once_schedule
-            && row.status.is_failed()
-        {
-            let forecast = format!(
-                "It failed and won't be retried, because schedule {schedule} runs it at most once. \
-                 It may have taken effect, so check the other system first."
-            );
-            return QueueOutlook::new("is stuck", forecast).with_remedy(
-                self.row_command("promote", row, " --give-up"),
-                "give it up, if it ran",
-            );
-        }
-
-        let mut flags = String::new();
-        if self.is_out_of_attempts(row) {
-            flags.push_str(" --reset-attempts");
-        }
-        if row.at_most_once_schedule.is_some() {
-            flags = format!("{flags} {BREAK_AT_MOST_ONCE}");
-        }
-        let forecast = if row.table == WorkTable::Perspective {
-            format!("It won't be retried until someone unparks it. {PROJECTION_CAVEAT}")
-        } else {
-            "It won't run until someone unparks it.".to_owned()
-        };
-        QueueOutlook::new("is parked", forecast)
-            .with_remedy(self.row_command("unpark", row, &flags), "let it run")
-    }
-
     fn leased_outlook(
         &self,
         row: &WorkRow,
@@ -186,12 +141,8 @@ impl MessageTrace {
 
         // A lease without an expiry counts as running, but nothing ever ends it.
         let Some(expiry) = row.lease_expiry else {
-            let flags = if is_live { " --steal" } else { "" };
             let forecast = format!("Instance {holder} has a lease on it that never expires.");
-            return QueueOutlook::new("is stuck", forecast).with_remedy(
-                self.row_command("release-lease", row, flags),
-                "clear the lease",
-            );
+            return QueueOutlook::needing_operator("is stuck", forecast);
         };
 
         let expiry = expiry.relative_exactly(now);
@@ -216,7 +167,7 @@ impl MessageTrace {
     }
 
     fn unleased_outlook(&self, row: &WorkRow, wait: &RowWait, now: Instant) -> QueueOutlook {
-        let is_out_of_attempts = self.is_out_of_attempts(row);
+        let is_out_of_attempts = self.retry_ends.of(row).limit.is_reached_by(row);
         let last_claim = "The service will dead-letter it without running it, unless it allows \
                           more attempts.";
 
@@ -248,10 +199,7 @@ impl MessageTrace {
             }
             outlook
         } else if is_out_of_attempts {
-            QueueOutlook::new("has no attempts left", last_claim).with_remedy(
-                self.row_command("retry", row, " --reset-attempts"),
-                "run it once more",
-            )
+            QueueOutlook::needing_operator("has no attempts left", last_claim)
         } else {
             let forecast = "An instance will run it, unless its stream is blocked.";
             let outlook = QueueOutlook::new("is waiting", forecast);
@@ -277,24 +225,33 @@ impl MessageTrace {
             return outlook;
         };
         outlook.forecast.push(deletion);
-        if !self.keeps_dead_letters {
-            return outlook;
+        // `stream blocked` may be about another message of the stream, so name the way out here.
+        if self.keeps_dead_letters {
+            let way_out = "`promote` would keep it as a dead letter.";
+            outlook.forecast.push(way_out.to_owned());
+            outlook.needs_operator = true;
         }
-        outlook.with_remedy(
-            self.row_command("promote", row, ""),
-            "keep it as a dead letter",
-        )
+        outlook
+    }
+}
+
+fn parked_outlook(row: &WorkRow) -> QueueOutlook {
+    // The service parks an occurrence when it fails; one that an operator parked may never have
+    // run.
+    if let Some(schedule) = &row.at_most_once_schedule
+        && row.status.is_failed()
+    {
+        let forecast = format!(
+            "It failed and won't be retried, because schedule {schedule} runs it at most once. \
+             It may have taken effect, so check the other system first."
+        );
+        return QueueOutlook::needing_operator("is stuck", forecast);
     }
 
-    /// Builds a command for a row, naming the table if the id is in two (facts §6.24).
-    fn row_command(&self, verb: &str, row: &WorkRow, flags: &str) -> SuggestedCommand {
-        let id = row.message_id;
-        let rows_with_id = self.work_rows.iter().filter(|other| other.message_id == id);
-        let table = if rows_with_id.count() > 1 {
-            format!(" --table {}", row.table.queue_name())
-        } else {
-            String::new()
-        };
-        command!("{verb} {id}{flags}{table}")
-    }
+    let forecast = if row.table == WorkTable::Perspective {
+        format!("It won't be retried until someone unparks it. {PROJECTION_CAVEAT}")
+    } else {
+        "It won't run until someone unparks it.".to_owned()
+    };
+    QueueOutlook::needing_operator("is parked", forecast)
 }

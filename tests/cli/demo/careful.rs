@@ -33,14 +33,10 @@ fn the_answer_stays_in_view_and_the_advice_is_the_same_everywhere() {
         assert!(screen.stdout.lines().count() < ROWS.into(), "{screen:?}");
     }
 
-    let shown = on_terminal(&demo, "dlq show b78e7293").stdout;
-    let advice = shown.lines().nth(1).unwrap();
-    let screen = on_terminal(&demo, "message show b78e7293");
-    screen.assert_stdout_contains(advice);
-    assert!(!screen.stdout.contains("whizbang replay"), "{screen:?}");
-
-    let found = on_terminal(&demo, "find SO-2026-104177");
-    assert_eq!(found.next_steps()[0], "dlq show b78e7293");
+    for line in ["find SO-2026-104177", "message show b78e7293"] {
+        let screen = on_terminal(&demo, line);
+        assert_eq!(screen.next_steps()[0], "dlq show b78e7293");
+    }
 
     let story = on_terminal(&demo, "find SO-2026-104177 --wide").stdout;
     let position = |name: &str| story.find(name).unwrap();

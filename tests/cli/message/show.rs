@@ -218,10 +218,11 @@ async fn a_lease_without_an_expiry_is_reported_with_its_remedy(db: TestDatabase)
 
         let output = show_json(&db, id);
 
-        let next = message_in(&output)["next"].to_string();
         screens.add_field(&output, "/data/0/next");
 
-        let command = format!("`whizbang release-lease {id}{steal} --reason '..'`");
-        assert!(next.contains(&command), "{next}");
+        let explain = Whizbang::new(&db).args(["stream", "blocked", &id.to_string()]);
+        let explained = explain.run();
+        let release = format!("release-lease {id}{steal}");
+        assert_eq!(explained.next_steps()[0], release, "{explained:?}");
     }
 }

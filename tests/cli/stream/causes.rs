@@ -154,12 +154,12 @@ async fn a_parked_occurrence_is_distinguished_from_a_failed_one(db: TestDatabase
     screens.add_field(&output, "/data/0/verdict");
 
     let shown = Whizbang::new(&db)
-        .args(["message", "show", &head])
+        .args(["stream", "blocked", &head, "--actor", "ada"])
         .run()
         .expect_status(0)
         .stderr;
     assert!(
-        shown.contains(&format!("whizbang unpark {head} --break-at-most-once")),
+        shown.contains(&format!("{head} --break-at-most-once")),
         "{shown}"
     );
 }
