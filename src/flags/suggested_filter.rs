@@ -62,10 +62,6 @@ impl SuggestedFilter {
         Self(Vec::from_iter(conditions))
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
     pub fn has(&self, flag: FilterFlag) -> bool {
         self.0.iter().any(|(name, _)| flag.replaces(name))
     }

@@ -2,8 +2,6 @@
 
 use clap::{Args, ValueEnum};
 
-use super::hidden;
-use crate::domain::attempt_limit::PoisonThreshold;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::histogram::{HistogramBuilder, HistogramGroup, HistogramOrder, age_bucket_name};
 use crate::domain::signature::SignatureCache;
@@ -133,7 +131,6 @@ impl PoisonHistogramArgs {
             filter: self.filter.to_suggestion(),
             flag: group_by.flag(),
         };
-        let flags = &list_command.filter;
         let filter = self.filter.into_filter(&context.settings)?;
         let limit = self.groups.limit(context.console.layout()) as usize;
         let histograms = context
@@ -154,7 +151,6 @@ impl PoisonHistogramArgs {
             })
             .await?;
 
-        let has_groups = histograms.iter().any(|(_, histogram)| histogram.total > 0);
         let status = histogram::print(
             context,
             &KIND,
@@ -164,28 +160,14 @@ impl PoisonHistogramArgs {
             &list_command,
         )?;
         if context.console.layout().shows_screen() && context.fleet_member().is_none() {
-            let threshold = context.settings.max_attempts.value.poison_threshold(None);
-            if let Some(note) =
-                hidden::describe_unmarked(&mut context.store, &filter, threshold).await?
-            {
-                context.console.note(&note);
-                context.suggest(&command!("poison list{flags}"), "list all candidates");
-            } else if has_groups && flags.is_empty() {
-                compare_with_list(context, threshold);
-            }
+            context.console.note(
+                "A message that crashes its worker reports no failure, and isn't counted here.",
+            );
+            let list = command!("poison list{}", list_command.filter);
+            context.suggest(&list, "list those with many attempts");
         }
         Ok(status)
     }
-}
-
-/// Says why `poison list` and the overview have another number. Stating that number would take a
-/// scan of the whole outbox.
-fn compare_with_list(context: &mut Context<'_>, threshold: PoisonThreshold) {
-    let list = command!("poison list");
-    context.console.note(&format!(
-        "These have failed at least once. {list} shows only the messages with {}.",
-        threshold.describe()
-    ));
 }
 
 fn to_histogram_group(

@@ -1,6 +1,5 @@
 //! `whizbang poison`: subcommands that inspect repeatedly failing rows in the work tables.
 
-mod hidden;
 pub mod histogram;
 pub mod list;
 

@@ -118,8 +118,8 @@ async fn an_inbox_message_without_a_limit_is_said_to_be_deleted(db: TestDatabase
 
     for line in ["poison list".to_owned(), format!("message show {id}")] {
         let output = run_with_limit(&db, "'unlimited'", &line);
-        let steps = output.next_steps();
-        assert!(steps.iter().any(|it| it.contains("promote")), "{output:?}");
+        let linked = run_with_limit(&db, "'unlimited'", output.next_steps().last().unwrap());
+        assert!(linked.next_steps()[0].starts_with("promote"), "{linked:?}");
         // The history differs between the eras.
         let above_history = output.stdout.split("History").next().unwrap();
         let text = format!("{above_history}{}", output.stderr);
@@ -156,9 +156,6 @@ async fn each_table_has_the_limit_that_the_profile_gives_it(db: TestDatabase) {
 
     let listed = run_with_limit(&db, limit, "poison list -o json");
     assert_eq!(field(&listed, "message_id"), [json!(outbox)]);
-    let table = run_with_limit(&db, limit, "poison list");
-    let steps = table.next_steps();
-    assert!(!steps.iter().any(|it| it.contains("--min-attempts")));
 
     let park = format!("park {inbox} --until +1h --yes");
     run(&db, &park).expect_status(6);

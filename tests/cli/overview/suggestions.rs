@@ -95,7 +95,7 @@ fn each_count_equals_the_rows_of_its_command() {
 fn the_suggested_commands_change_something_and_held_work_stays_listed() {
     let demo = started_demo();
 
-    run_suggestion(&demo, &run(&demo, "poison list"), "promote").expect_status(0);
+    run(&demo, "promote --min-attempts 10 --reason r --yes").expect_status(0);
 
     let groups = "dlq groups --status undecided";
     let suggested = run(&demo, groups).stderr;

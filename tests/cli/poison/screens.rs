@@ -66,7 +66,7 @@ async fn the_first_change_on_offer_keeps_the_streams_in_order(db: TestDatabase) 
     let run = |line: &str| run_as(&db, "maria", line);
     db.insert(Row::live_instance()).await;
     let (stream, first) = insert_poison(&db, Row::outbox, BAD_JSON, 2).await;
-    let (_, second) = insert_poison(&db, Row::outbox, BAD_JSON, 1).await;
+    insert_poison(&db, Row::outbox, BAD_JSON, 1).await;
     let unaffected = [
         insert_poison(&db, Row::outbox, "TimeoutException: no answer", 1).await,
         insert_poison(&db, Row::outbox, BAD_JSON, 0).await,
@@ -83,28 +83,8 @@ async fn the_first_change_on_offer_keeps_the_streams_in_order(db: TestDatabase) 
     }
 
     let list = run("poison list");
-    let park = list.next_steps()[1];
-    assert_eq!(park, format!("park {first} {second}"));
+    assert_eq!(list.next_steps()[1], format!("stream blocked {first}"));
     screens.add_stderr(&list);
-    run(&format!("{park} --reason bug --yes"));
-
-    assert!(run("poison list").next_steps()[1].ends_with("--payload"));
-}
-
-#[suite::test(any_era)]
-async fn the_park_on_offer_reaches_the_heads_beyond_the_first_page(db: TestDatabase) {
-    db.insert(Row::live_instance()).await;
-    for _ in 0..60 {
-        insert_poison(&db, Row::outbox, BAD_JSON, 1).await;
-    }
-    insert_poison(&db, Row::outbox, "TimeoutException: no answer", 1).await;
-    insert_poison(&db, Row::inbox, BAD_JSON, 1).await;
-
-    let list = run_as(&db, "maria", "poison list");
-    let park = list.next_steps()[1];
-    assert!(park.len() < 70, "{park}");
-    let parked = run_as(&db, "maria", &format!("{park} --reason bug --yes -o json"));
-    assert_eq!(parked.json()["summary"]["matched"], 60);
 }
 
 #[suite::test(any_era)]
@@ -124,6 +104,6 @@ async fn only_whoever_parked_a_message_is_offered_to_unpark_it(db: TestDatabase)
     assert_eq!(unpark, format!("unpark {head} --reset-attempts"));
     screens.add(&own);
     let shown = run_as(&db, "maria", &format!("message show {head}"));
-    assert!(shown.next_steps().contains(&unpark), "{shown:?}");
+    assert_eq!(shown.next_steps(), [format!("stream blocked {head}")]);
     run_as(&db, "maria", &format!("{unpark} --reason fixed --yes"));
 }

@@ -47,13 +47,6 @@ impl PoisonCursor {
         }
     }
 
-    pub fn message_id(&self) -> Uuid {
-        match self {
-            Self::Attempts { position, .. } => position.1,
-            Self::Time { position, .. } => position.key().1,
-        }
-    }
-
     pub fn order(&self) -> CandidateOrder {
         match self {
             Self::Attempts { .. } => CandidateOrder::Attempts,

@@ -2,19 +2,16 @@
 //! ever reported.
 
 mod cursor;
-mod heads;
 mod table;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use clap::Args;
 use uuid::Uuid;
 
 use self::cursor::PoisonCursor;
-use self::heads::HeadToPark;
 use self::table::{PoisonTotals, TABLE};
-use super::hidden;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::changes::check_exclusions_of_list;
@@ -22,7 +19,6 @@ use crate::domain::attempt_limit::{AttemptLimit, PoisonThreshold, RetryEnd};
 use crate::domain::backoff::time_until_dead_lettered;
 use crate::domain::diagnosis::{BrokerOutage, UNSUPPORTED_SERVICE, diagnose_row};
 use crate::domain::filter::WorkFilter;
-use crate::domain::judgement::ErrorCause;
 use crate::domain::rejection::{BrokerFault, PARK_PURPOSE, park_rejected};
 use crate::domain::sort_order::CandidateOrder;
 use crate::domain::tables::WorkTable;
@@ -30,7 +26,6 @@ use crate::domain::work_row::{WorkRow, WorkState};
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::filters::WorkFilterArgs;
-use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::command;
 use crate::output::format::{
     Cell, Column, ColumnLookup, ColumnSelection, InService, NextStep, PayloadSource, ReportKind,
@@ -87,7 +82,6 @@ impl PoisonListArgs {
         self.filter.messages.warn_about_mistakes(context.console);
 
         let is_filtered = self.filter.is_selective();
-        let mut promote_flags = self.filter.to_suggestion();
         let mut filter = self.filter.into_filter(&context.settings)?;
         check_exclusions_of_list(context, &MemberSelection::work_rows(filter.clone())).await?;
 
@@ -105,32 +99,24 @@ impl PoisonListArgs {
         } else if !filter.messages.has_attempt_conditions() {
             let threshold = context.settings.max_attempts.value.poison_threshold(None);
             if is_filtered && context.console.layout().is_human_readable() {
-                let store = &mut context.store;
-                hidden_note = hidden::describe_fewer_attempts(store, &filter, threshold).await?;
+                hidden_note = Some(format!(
+                    "This list shows only messages with {}, but a change with this filter may \
+                     include others. Add --min-attempts 0 to list all.",
+                    threshold.describe()
+                ));
             }
             filter.poison_threshold = Some(threshold);
             filter.messages.attempts.min = threshold.as_flag();
-            promote_flags = promote_flags.with(FilterFlag::MinAttempts, threshold.as_flag());
         }
 
-        // With a minimum of zero, the list has healthy messages too.
-        let can_promote_all =
-            !self.by_signature && !self.has_failed && filter.messages.attempts.min > Some(0);
         let mut list = PoisonListing {
-            promote_flags: can_promote_all.then_some(promote_flags),
             filter,
             max_attempts: self.max_attempts,
             by_signature: self.by_signature,
             order: self.sort,
             hidden_note,
-            heads: context.console.layout().is_human_readable().then(Vec::new),
-            shown: PoisonTotals::default(),
-            broker_outage: None,
-            has_paused: false,
-            broker_fault: None,
-            is_unsupported: false,
+            ..PoisonListing::default()
         };
-
         listing::run(context, &mut list, &self.page).await
     }
 }
@@ -147,40 +133,26 @@ pub async fn fetch_candidates(
     };
 
     let mut list = PoisonListing {
-        promote_flags: None,
         filter,
-        max_attempts: None,
-        by_signature: false,
         order: CandidateOrder::Attempts,
-        hidden_note: None,
-        heads: None,
-        shown: PoisonTotals::default(),
-        broker_outage: None,
-        has_paused: false,
-        broker_fault: None,
-        is_unsupported: false,
+        ..PoisonListing::default()
     };
     listing::fetch_first(store, &mut list, limit).await
 }
 
+#[derive(Default)]
 struct PoisonListing {
-    /// The flags that make `promote` select the same messages, if it is safe to suggest that.
-    promote_flags: Option<SuggestedFilter>,
     filter: WorkFilter,
     max_attempts: Option<i32>,
     /// Lists only rows whose error repeats.
     by_signature: bool,
     order: CandidateOrder,
-    /// Describes the matches that the default minimum of attempts hides, if there are any.
+    /// Says that the default minimum of attempts may hide some matches of the filter.
     hidden_note: Option<String>,
-    /// The rows shown that should be parked, or `None` if nobody reads the suggestions.
-    heads: Option<Vec<HeadToPark>>,
     shown: PoisonTotals,
     /// Set if it explains the attempts of some messages.
     broker_outage: Option<BrokerOutage>,
-    /// Whether some messages are paused, so that promoting all of them would do harm.
-    has_paused: bool,
-    /// Why the broker rejects publishes, if it does. A promotion could then lose the followers.
+    /// Why the broker rejects publishes, if it does.
     broker_fault: Option<BrokerFault>,
     /// Whether the service has no dead letters, and so no attempt limit.
     is_unsupported: bool,
@@ -200,7 +172,6 @@ pub struct PoisonRow {
     retry_end: RetryEnd,
     pub dead_lettered_in: Option<Duration>,
     judged: RowJudgement,
-    to_park: Option<HeadToPark>,
 }
 
 impl PoisonListing {
@@ -225,38 +196,6 @@ impl PoisonListing {
         rows.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
         Ok(rows)
     }
-
-    /// Whether to look for more heads. One beyond the maximum shows that there are others.
-    fn wants_heads(&self) -> bool {
-        self.heads
-            .as_ref()
-            .is_some_and(|found| found.len() <= heads::MAX_NAMED)
-    }
-}
-
-/// Marks the rows of a page that have to be parked to keep their streams in order.
-async fn mark_heads(
-    tx: &mut ReadTx<'_>,
-    page: &mut [(CandidateKey, DecodedRow<PoisonRow>)],
-) -> Result<()> {
-    let mut needing_fix = BTreeMap::new();
-    for (key, row) in page {
-        if let DecodedRow::Read(row) = row
-            && key.table == WorkTable::Outbox
-            && let Some(judgement) = &row.judged.judgement
-            && judgement.cause == ErrorCause::NeedsAFix
-        {
-            needing_fix.insert(key.message_id, row);
-        }
-    }
-
-    let ids = Vec::from_iter(needing_fix.keys().copied());
-    for head in heads::find(tx, &ids).await? {
-        if let Some(row) = needing_fix.get_mut(&head.id) {
-            row.to_park = Some(head);
-        }
-    }
-    Ok(())
 }
 
 impl listing::PagedList for PoisonListing {
@@ -284,7 +223,6 @@ impl listing::PagedList for PoisonListing {
             paused,
             broker_outage,
         } = read_obstacles(tx, &rows).await?;
-        self.has_paused |= !paused.is_empty();
         self.is_unsupported |= !tx.capabilities().has_dead_letters();
         let readable: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
         if let Some(row) = readable.iter().find(|row| row.is_losing_messages(tx.now())) {
@@ -299,8 +237,7 @@ impl listing::PagedList for PoisonListing {
         }
         let needs_verdicts = columns.needs(ColumnLookup::Verdict)
             || !messages.classes.is_empty()
-            || self.by_signature
-            || self.wants_heads();
+            || self.by_signature;
         let mut judgements = judge_rows(tx, messages, needs_verdicts, &readable)
             .await?
             .into_iter();
@@ -333,13 +270,9 @@ impl listing::PagedList for PoisonListing {
                     None
                 },
                 judged: judgements.next().unwrap_or_default(),
-                to_park: None,
                 work,
             });
             page.push((key, candidate));
-        }
-        if self.wants_heads() {
-            mark_heads(tx, &mut page).await?;
         }
         Ok(page)
     }
@@ -374,11 +307,7 @@ impl listing::PagedList for PoisonListing {
     }
 
     fn on_row_shown(&mut self, (_, candidate): &Self::Row) {
-        let row = candidate.as_read();
-        self.shown.add(row);
-        if let Some(heads) = &mut self.heads {
-            heads.extend(row.and_then(|row| row.to_park.clone()));
-        }
+        self.shown.add(candidate.as_read());
     }
 
     fn headline(&self) -> Option<String> {
@@ -393,6 +322,7 @@ impl listing::PagedList for PoisonListing {
         let mut notes = self.filter.messages.local_time_notes();
         notes.extend(self.hidden_note.clone());
         notes.extend(self.shown.describe_open_end());
+        notes.extend(self.shown.describe_overtaking());
         if let Some(outage) = self.broker_outage {
             notes.push(format!(
                 "The unsent messages haven't failed. {}",
@@ -408,63 +338,22 @@ impl listing::PagedList for PoisonListing {
 
     fn next_steps(&self, (key, _): &Self::Row, service: &str) -> Vec<NextStep> {
         let id = key.message_id;
-        if self.broker_outage.is_some() || self.has_paused {
-            let explain = command!("stream blocked {id}").for_service(service);
-            return vec![NextStep::new(&explain, "see why the first one waits")];
-        }
-
-        let mut steps = vec![("look at the first one", command!("message show {id}"))];
+        let mut steps = vec![
+            (command!("message show {id}"), "look at the first one"),
+            (command!("stream blocked {id}"), "see what its stream needs"),
+        ];
+        // Messages are being lost, so this can't wait for another screen.
         if self.broker_fault.is_some() {
-            steps.insert(0, (PARK_PURPOSE, command!("{}", park_rejected())));
+            steps.insert(0, (command!("{}", park_rejected()), PARK_PURPOSE));
         }
 
         steps
             .into_iter()
-            .map(|(label, command)| NextStep::new(&command.for_service(service), label))
+            .map(|(command, purpose)| NextStep::new(&command.for_service(service), purpose))
             .collect()
     }
 
-    fn closing_steps(
-        &self,
-        first: &PoisonCursor,
-        service: &str,
-        is_whole_list: bool,
-    ) -> Vec<NextStep> {
-        if self.broker_outage.is_some() || self.has_paused {
-            return Vec::new();
-        }
-
-        let id = first.message_id();
-        let contents = command!("message show {id} --payload").for_service(service);
-        let contents = NextStep::new(&contents, "see its contents");
-        if self.broker_fault.is_some() {
-            return vec![contents];
-        }
-
-        let shows_all = is_whole_list && self.shown.count() <= heads::MAX_VISIBLE_ROWS;
-        let found = self.heads.as_deref().unwrap_or_default();
-        let park = heads::park_step(found, self.promote_flags.as_ref(), shows_all);
-        let (last, purpose) = match &self.promote_flags {
-            _ if self.is_unsupported => (command!("stream blocked {id}"), "see what it blocks"),
-            Some(flags) if is_whole_list && park.is_some() => (
-                command!("promote{flags}"),
-                "dead-letter them all, and let the others run",
-            ),
-            Some(flags) if is_whole_list => {
-                (command!("promote{flags}"), "dead-letter all of these")
-            }
-            _ => (command!("promote {id}"), "dead-letter the first one"),
-        };
-        vec![
-            park.unwrap_or(contents),
-            NextStep::new(&last.for_service(service), purpose),
-        ]
-    }
-
     fn note_when_empty(&self) -> Option<&'static str> {
-        if self.hidden_note.is_some() {
-            return None;
-        }
         self.filter.messages.note_when_nothing_found()
     }
 

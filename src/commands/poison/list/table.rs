@@ -8,6 +8,7 @@ use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::domain::attempt_limit::{AttemptLimit, RetryEnd};
+use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::output::format::{Cell, Column, Field, InService, Tone};
 use crate::reporting::columns::{ERROR, MESSAGE};
@@ -66,6 +67,8 @@ pub(super) struct PoisonTotals {
     /// Whether a message has failed more often than an assumed limit allows.
     is_limit_in_doubt: bool,
     silent: u64,
+    /// Whether the service may dead-letter an outbox message that is part of a stream.
+    may_be_overtaken: bool,
     /// The messages that no known limit will dead-letter.
     without_limit: u64,
     /// What ends their retries, for the one that is deleted first, and the time of its snapshot.
@@ -73,7 +76,7 @@ pub(super) struct PoisonTotals {
 }
 
 impl PoisonTotals {
-    pub fn count(&self) -> u64 {
+    fn count(&self) -> u64 {
         self.with_attempts_left + self.used_up + self.without_limit
     }
 
@@ -90,6 +93,9 @@ impl PoisonTotals {
         }
 
         self.silent += u64::from(row.work.fails_silently());
+        self.may_be_overtaken |= row.dead_lettered_in.is_some()
+            && row.work.table == WorkTable::Outbox
+            && row.work.stream_id.is_some();
         let Some(max_attempts) = row.retry_end.limit.max() else {
             self.without_limit += 1;
             let ends = self.open_end.into_iter().chain([(row.retry_end, row.now)]);
@@ -166,6 +172,13 @@ impl PoisonTotals {
             AttemptLimit::Unlimited => None,
             _ => limit.describe_open_end(),
         }
+    }
+
+    /// Warns that dead-lettering changes the order of a stream.
+    pub fn describe_overtaking(&self) -> Option<String> {
+        let warning = "Once an outbox message is dead-lettered, the rest of its stream runs \
+                       without it. `park` prevents that.";
+        self.may_be_overtaken.then(|| warning.to_owned())
     }
 
     /// Sums up a part of the list. It must not reassure, because the other rows may be worse off.

@@ -23,12 +23,6 @@ queries! {
     LIST = on_work_rows(include_str!("poison/list.sql"));
     LIST_BY_TIME = on_work_rows(include_str!("poison/list_by_time.sql"));
     HISTOGRAM = on_work_rows(include_str!("poison/histogram.sql"));
-
-    // Counts up to $limit rows of each work table.
-    COUNT_SOME = on_work_rows("
-        SELECT count(*) FROM (
-            SELECT FROM passing AS p WHERE NOT ($only_unmarked AND has_failed(p)) LIMIT $limit
-        ) AS some_rows");
 }
 
 /// An index finds the rows with more attempts than this.
@@ -207,22 +201,4 @@ pub async fn count(
 
     tx.for_each_row("count the failed rows", count, &mut on_group)
         .await
-}
-
-/// Counts the rows that pass a filter, but at most `limit` in each table. With `only_unmarked`, it
-/// counts only those without the Failed bit.
-pub async fn count_some(
-    tx: &mut ReadTx<'_>,
-    filter: &WorkFilter,
-    only_unmarked: bool,
-    limit: i64,
-) -> Result<i64> {
-    let admitted = verdict_filter::admitted_work_rows(tx, filter).await?;
-    let query =
-        filters::bind_work_filter_with_cutoff(COUNT_SOME, filter, &admitted, tx.now(), None)
-            .param("only_unmarked", only_unmarked)
-            .param("limit", limit);
-
-    let counts: Vec<(i64,)> = tx.fetch_all("count the other messages", query).await?;
-    Ok(counts.into_iter().map(|(count,)| count).sum())
 }

@@ -4,7 +4,6 @@ mod selections;
 
 use std::collections::BTreeMap;
 
-use regex_lite::Regex;
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -200,7 +199,6 @@ async fn a_change_selects_what_a_list_shows_and_says_that_it_hides(db: TestDatab
         (&["--cause", "transient", "--type", "Sel.Placed"], 2, 2),
         (&["--type", "Sel.*", "--min-attempts", "10"], 4, 0),
     ];
-    let hidden_count = Regex::new(r"hides (\d+) message").unwrap();
 
     for (filter, listed, hidden) in filters {
         let rows = list_rows(&db, ["poison", "list"], filter);
@@ -208,10 +206,9 @@ async fn a_change_selects_what_a_list_shows_and_says_that_it_hides(db: TestDatab
             .args(["poison", "list"])
             .args(filter)
             .run();
-        let said = hidden_count.captures(&screen.stderr);
-        let said = said.map_or(0, |found| found[1].parse().unwrap());
-        assert_eq!((rows.len() as u64, said), (listed, hidden), "{screen:#?}");
-        assert!(!screen.stderr.contains("`--stream` takes"));
+        assert_eq!(rows.len() as u64, listed, "{screen:#?}");
+        let warns = screen.stderr.contains("may include others");
+        assert_eq!(warns, !filter.contains(&"--min-attempts"), "{screen:#?}");
 
         let promote = if filter.contains(&"--min-attempts") {
             "promote"
