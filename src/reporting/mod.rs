@@ -8,6 +8,7 @@ pub mod histogram;
 pub mod lanes;
 pub mod listing;
 pub mod other_ids;
+pub mod outcome_links;
 pub mod partial_reads;
 pub mod payload;
 pub mod payload_columns;

@@ -13,8 +13,8 @@ use crate::base::sentences::as_clause;
 use crate::changes::engine::bulk::PlanOptions;
 use crate::changes::report;
 use crate::commands::audit::affected;
-use crate::commands::audit::list::steps_to_finish;
 use crate::domain::change::ChangeAction;
+use crate::domain::operation::OperationState;
 use crate::domain::scope::ServiceScope;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::{Error, ExitStatus, Result};
@@ -90,19 +90,25 @@ impl OperationShowArgs {
 }
 
 /// The commands that finish an operation, unless it has ended.
-pub fn steps_if_open(id: Uuid, operation: &OperationProgress) -> Vec<NextStep> {
+fn steps_if_open(id: Uuid, operation: &OperationProgress) -> Vec<NextStep> {
     if !operation.is_open() {
         return Vec::new();
     }
 
-    let state = OperationFacts::from(operation).state;
     let is_active = operation.wait.is_some() || operation.is_busy;
-    Vec::from_iter(steps_to_finish(
-        id,
-        state,
-        is_active,
-        !operation.is_in_effect,
-    ))
+    let (command, purpose) = match OperationFacts::from(operation).state {
+        _ if is_active => (command!("operation watch {id}"), "follow it"),
+        OperationState::Running => (command!("operation resume {id}"), "resume it"),
+        OperationState::Planned => (command!("operation apply {id}"), "apply it"),
+        _ => (command!("operation approve {id}"), "approve it"),
+    };
+
+    let mut steps = vec![NextStep::new(&command, purpose)];
+    if !operation.is_in_effect {
+        let cancel = command!("operation cancel {id}");
+        steps.push(NextStep::new(&cancel, "cancel it"));
+    }
+    steps
 }
 
 /// Shows the results of a runbook's steps, and their changes. A run that was killed has recorded

@@ -222,13 +222,8 @@ async fn the_suggestions_end_the_incident() {
         .demo
         .run_on_profile(&["audit", "list", "--action", "replay", "-o", "ids"])
         .stdout;
-    for line in [
-        "audit list --action replay".to_owned(),
-        format!("audit show {}", replays.lines().last().unwrap()),
-    ] {
-        let screen = player.run(&line);
-        assert!(!screen.stdout.contains("whizbang undo"), "{screen:?}");
-    }
+    let screen = player.run(&format!("audit show {}", replays.lines().last().unwrap()));
+    assert!(!screen.stdout.contains("whizbang undo"), "{screen:?}");
 }
 
 #[suite::test]

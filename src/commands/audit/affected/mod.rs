@@ -14,12 +14,12 @@ pub use self::kind::KIND;
 use self::message::AffectedMessage;
 use crate::base::ids::IdSpace;
 use crate::changes::report::wording::ActionWording;
-use crate::commands::operation::outcomes::suggest_steps;
 use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::outcome::{MessageOutcome, OutcomeLabel};
 use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::output::format::{InService, Screen};
+use crate::reporting::outcome_links;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::affected;
@@ -208,7 +208,7 @@ impl AffectedMessages {
             context.suggest(&list, "get the whole list");
         }
 
-        suggest_steps(context.console, operation, self.outcomes());
+        outcome_links::suggest(context.console, operation, self.outcomes());
     }
 }
 

@@ -18,7 +18,6 @@ use crate::base::instant::Instant;
 use crate::base::text::first_line;
 use crate::changes::report::wording::ActionWording;
 use crate::changes::verbs::work_rows::promote::PromotedFate;
-use crate::commands::operation::outcomes::is_worth_undoing;
 use crate::domain::change::ChangeAction;
 use crate::domain::operation::Contributor;
 use crate::domain::operation::{OperationState, OperationWait};
@@ -28,14 +27,11 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::time::parse_bound;
 use crate::invocation::suggest::command;
 use crate::output::format::Cell;
-use crate::output::format::{
-    Column, ColumnSelection, InService, NextStep, ReportKind, ReportShape,
-};
+use crate::output::format::{Column, ColumnSelection, InService, ReportKind, ReportShape};
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::view_log;
 use crate::session::context::Context;
 use crate::store::operator::audit::{self, AuditedOperation, OperationFilter};
-use crate::store::operator::undo::find_last_change;
 use crate::store::{DecodedRow, ReadTx};
 use serde::Deserialize;
 
@@ -122,65 +118,18 @@ impl AuditListArgs {
             hides_steps: hides_idle && context.console.layout().shows_screen(),
         };
 
-        let idle_filter = OperationFilter {
-            idle: Some(true),
-            hides_steps: false,
-            ..filter.clone()
-        };
-
         let mut operations = OperationListing::new(context, filter, self.sort);
-        operations.undo_targets = find_undo_targets(context).await;
         let status = listing::run(context, &mut operations, &self.page).await?;
-
-        let read_first_hidden = async |tx: &mut ReadTx<'_>| {
-            audit::list(tx, &idle_filter, TimeOrder::Newest, None, 1).await
-        };
-        if hides_idle
-            && !context
-                .store
-                .read_without_service(read_first_hidden)
-                .await?
-                .is_empty()
-        {
-            context
-                .console
-                .note("Unattended runs that changed nothing are hidden. Use --all to list them.");
-        }
 
         if let Some(id) = operations.first_shown {
             context.suggest(&command!("audit show {id}"), "see the details");
         }
-        if operations.has_folded_rows {
-            context.suggest(&command!("audit list --all"), "list each step and repair");
+        if hides_idle {
+            let list_all = command!("audit list --all");
+            context.suggest(&list_all, "include steps and idle runs");
         }
-        if let Some(own) = &operations.shown_undo_target
-            && is_worth_undoing(context, own).await
-        {
-            context.suggest(&command!("undo {}", own.operation_id), "undo your change");
-        }
-
         Ok(status)
     }
-}
-
-/// Finds what `undo` would undo in each service if it were given no id.
-async fn find_undo_targets(context: &mut Context<'_>) -> Vec<Uuid> {
-    if !context.console.layout().is_human_readable() {
-        return Vec::new();
-    }
-    let Ok(actor) = context.actor() else {
-        return Vec::new();
-    };
-
-    let includes_jobs = true;
-    let read = async |tx: &mut ReadTx<'_>| find_last_change(tx, &actor, includes_jobs).await;
-    // The audit log can be read without a service, and then nothing can be undone.
-    let changes = context.store.read_each(read).await.unwrap_or_default();
-    changes
-        .into_iter()
-        .filter(|last| last.job.is_none() && last.is_older != Some(true))
-        .filter_map(|last| last.id)
-        .collect()
 }
 
 /// Lists the operations in these states, newest first.
@@ -198,21 +147,8 @@ pub async fn list_operations_in_states(
     let mut operations = OperationListing::new(context, filter, TimeOrder::Newest);
     let status = listing::run(context, &mut operations, page).await?;
 
-    if let Some(unfinished) = operations.unfinished {
-        let id = unfinished.operation_id;
-        let is_active = unfinished.wait.is_some();
+    if let Some(id) = operations.first_shown {
         context.suggest(&command!("operation show {id}"), "review it");
-
-        // The list doesn't know whether a repair that has begun can still be cancelled.
-        let is_repair = unfinished.action.is_and(ChangeAction::is_repair);
-        let can_cancel = !(is_repair && unfinished.state == OperationState::Running);
-        // Nor does it know whether a runbook is still running.
-        if !unfinished.action.is(ChangeAction::Runbook) {
-            let steps = steps_to_finish(id, &unfinished.state, is_active, can_cancel);
-            context.console.suggest(steps);
-        }
-    } else if let Some(id) = operations.first_shown {
-        context.suggest(&command!("operation show {id}"), "see its results");
     } else if hides_ended {
         let list_all = command!("operation list --ended").in_whole_fleet();
         context.suggest(&list_all, "include those that have ended");
@@ -229,41 +165,13 @@ fn selected_services(context: &Context<'_>) -> Vec<String> {
     }
 }
 
-/// Suggests how to continue or cancel an unfinished operation.
-///
-/// `is_active` means that a process is known to be working on it.
-pub fn steps_to_finish(
-    id: Uuid,
-    state: &OperationState,
-    is_active: bool,
-    can_cancel: bool,
-) -> Vec<NextStep> {
-    let go_on = match state {
-        _ if is_active => NextStep::new(&command!("operation watch {id}"), "follow it"),
-        OperationState::Running => NextStep::new(&command!("operation resume {id}"), "resume it"),
-        OperationState::Planned => NextStep::new(&command!("operation apply {id}"), "apply it"),
-        _ => NextStep::new(&command!("operation approve {id}"), "approve it"),
-    };
-    let cancel = NextStep::new(&command!("operation cancel {id}"), "cancel it");
-    std::iter::once(go_on)
-        .chain(can_cancel.then_some(cancel))
-        .collect()
-}
-
 struct OperationListing {
     filter: OperationFilter,
     order: TimeOrder,
     /// With `--wide`, other columns replace the column `details`.
     wide: bool,
     shows_screen: bool,
-    /// Whether a row that was shown stands for several operations.
-    has_folded_rows: bool,
-    undo_targets: Vec<Uuid>,
-    /// The first of those that was shown.
-    shown_undo_target: Option<AuditedOperation>,
-    /// The id and state of the operation to suggest next steps for: the first one shown that has
-    /// pending items, with preference for a running one.
-    unfinished: Option<AuditedOperation>,
+    /// The first row that stands for a single operation.
     first_shown: Option<Uuid>,
 }
 
@@ -274,10 +182,6 @@ impl OperationListing {
             order,
             wide: context.console.layout().wide,
             shows_screen: context.console.layout().shows_screen(),
-            has_folded_rows: false,
-            undo_targets: Vec::new(),
-            shown_undo_target: None,
-            unfinished: None,
             first_shown: None,
         }
     }
@@ -404,26 +308,9 @@ impl listing::PagedList for OperationListing {
     }
 
     fn on_row_shown(&mut self, listed: &ListedOperation) {
-        let row = &listed.operation;
         if listed.count == 1 {
-            self.first_shown.get_or_insert(row.operation_id);
-        }
-        self.has_folded_rows |=
-            listed.count > 1 || (self.filter.hides_steps && row.action.is(ChangeAction::Runbook));
-
-        let action = row.action.known();
-        if self.undo_targets.contains(&row.operation_id) {
-            self.shown_undo_target.get_or_insert_with(|| row.clone());
-        }
-
-        let is_running = |operation: &AuditedOperation| operation.state == OperationState::Running;
-        let replaces_unfinished = self
-            .unfinished
-            .as_ref()
-            .is_none_or(|unfinished| is_running(row) && !is_running(unfinished));
-        let has_work_left = row.pending > 0 || action.is_some_and(ChangeAction::is_repair);
-        if replaces_unfinished && row.state.is_open() && has_work_left {
-            self.unfinished = Some(row.clone());
+            self.first_shown
+                .get_or_insert(listed.operation.operation_id);
         }
     }
 

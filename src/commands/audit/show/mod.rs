@@ -16,11 +16,10 @@ use super::row_changes::describe_changes;
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_clause;
 use crate::base::text::counted;
+use crate::changes::verbs::undo;
 use crate::commands::operation::describe::{
     describe_approval, describe_changed_pace, describe_hidden_items, describe_pruning,
 };
-use crate::commands::operation::outcomes::is_worth_undoing;
-use crate::commands::operation::show::steps_if_open;
 use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::redact::RawErrors;
 use crate::domain::sort_order::TimeOrder;
@@ -40,6 +39,8 @@ use crate::store::operator::retention::{self, PruneSummary};
 
 const DEFAULT_OPERATIONS: u32 = 50;
 const DEFAULT_ITEMS: u32 = 100;
+/// For more items than this, finding out whether an undo would be too late takes too long.
+const MAX_COMPARED_ITEMS: i64 = 2_000;
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("ids", |arg| arg.help(
@@ -241,9 +242,13 @@ impl AuditShowArgs {
         }
         if let [row] = &rows[..] {
             let id = row.operation.operation_id;
-            let progress = row.progress.iter();
-            let steps = progress.flat_map(|progress| steps_if_open(id, progress));
-            context.console.suggest(steps);
+            if row
+                .progress
+                .as_ref()
+                .is_some_and(OperationProgress::is_open)
+            {
+                context.suggest(&command!("operation show {id}"), "see how to finish it");
+            }
             row.messages.suggest_steps(context, id);
             context.console.suggest(related_operations(&row.operation));
         }
@@ -457,6 +462,30 @@ async fn find_undoable_change(context: &mut Context<'_>, rows: &[OperationRow]) 
 
     let is_undoable = is_worth_undoing(context, &row.operation).await;
     is_undoable.then_some(row.operation.operation_id)
+}
+
+/// Whether to suggest undoing an operation. If its rows can't be read quickly, `undo` decides.
+async fn is_worth_undoing(context: &mut Context<'_>, operation: &AuditedOperation) -> bool {
+    let Some(action) = operation.action.known() else {
+        return false;
+    };
+    let has_effect =
+        operation.settled_at.is_some() && operation.done > operation.undone.unwrap_or_default();
+    if !has_effect || !action.can_be_undone() || !context.console.layout().is_human_readable() {
+        return false;
+    }
+    // Ending the hold of a compensation would let a message undo it.
+    if operation.is_part_of_repair {
+        return false;
+    }
+    if operation.done > MAX_COMPARED_ITEMS {
+        return true;
+    }
+
+    let read =
+        async |tx: &mut ReadTx<'_>| undo::is_too_late(tx, operation.operation_id, action).await;
+    let is_too_late = context.store.read_service(&operation.service, read).await;
+    !is_too_late.unwrap_or_default()
 }
 
 fn print_message_ids(context: &mut Context<'_>, operations: &[RecordedOperation]) -> Result<()> {

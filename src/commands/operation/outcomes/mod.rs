@@ -10,23 +10,19 @@ use strum::VariantArray;
 use uuid::Uuid;
 
 pub use self::screen::{describe_delay, remarks};
-use super::show::MAX_DEFAULT_OUTCOMES;
-use crate::base::ids::IdSpace;
 use crate::base::text::{escape_terminal, truncate_width};
-use crate::changes::verbs::undo;
 use crate::commands::audit::affected;
 use crate::domain::outcome::{MessageFate, MessageOutcome, Outcome, OutcomeLabel};
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, Format, Layout, NextStep, ReportKind, ReportShape, Screen, Summary, TimedStatus,
+    Cell, Column, Format, Layout, ReportKind, ReportShape, Screen, Summary, TimedStatus,
 };
 use crate::output::terminal::Console;
 use crate::reporting::error_cells::{error_cell, short_headline};
+use crate::reporting::outcome_links;
 use crate::session::context::Context;
-use crate::store::ReadTx;
-use crate::store::operator::audit::AuditedOperation;
 use crate::store::operator::bulk::OperationProgress;
 use crate::store::operator::outcomes::fetch_outcomes;
 
@@ -73,67 +69,6 @@ pub fn warn_about_failures(console: &mut Console, operation: Uuid, failures: &[&
     }
 }
 
-/// Suggests how to investigate the first failure, and how to follow the messages that still wait.
-pub fn suggest_steps<'i>(
-    console: &mut Console,
-    operation: Uuid,
-    items: impl Iterator<Item = &'i MessageOutcome> + Clone,
-) {
-    // Someone has already dealt with the failures that have another label.
-    let with_label = |label| items.clone().filter(move |it| it.outcome.label() == label);
-    let failures = with_label(OutcomeLabel::FailedAgain);
-    if let Some(item) = failures.min_by_key(|item| item.dead_letter_id.is_none()) {
-        console.abbreviate(IdSpace::DeadLetters, item.dead_letter_id);
-        let show = match item.dead_letter_id {
-            Some(id) => command!("dlq show {id}"),
-            None => command!("message show {}", item.latest_id),
-        };
-        console.suggest([NextStep::new(&show, "see the first failure")]);
-    }
-
-    if let Some(item) = with_label(OutcomeLabel::Blocked).next() {
-        let explain = command!("stream blocked {}", item.latest_id);
-        console.suggest([NextStep::new(&explain, "see what blocks it")]);
-    }
-
-    let mut stopped =
-        with_label(OutcomeLabel::Parked).chain(with_label(OutcomeLabel::NeedsDecision));
-    if let Some(item) = stopped.find(|it| it.outcome.was_let_run) {
-        let show = command!("message show {}", item.latest_id);
-        console.suggest([NextStep::new(&show, "see why it has stopped")]);
-    }
-
-    let is_awaited = |item: &MessageOutcome| item.outcome.was_let_run && item.outcome.is_pending();
-    if items.clone().any(is_awaited) {
-        let watch = command!("operation watch {operation}");
-        console.suggest([NextStep::new(&watch, "wait for the messages to run")]);
-    }
-}
-
-/// Whether to suggest undoing an operation. If its rows can't be read quickly, `undo` decides.
-pub async fn is_worth_undoing(context: &mut Context<'_>, operation: &AuditedOperation) -> bool {
-    let Some(action) = operation.action.known() else {
-        return false;
-    };
-    let has_effect =
-        operation.settled_at.is_some() && operation.done > operation.undone.unwrap_or_default();
-    if !has_effect || !action.can_be_undone() || !context.console.layout().is_human_readable() {
-        return false;
-    }
-    // Ending the hold of a compensation would let a message undo it.
-    if operation.is_part_of_repair {
-        return false;
-    }
-    if operation.done.unsigned_abs() > MAX_DEFAULT_OUTCOMES {
-        return true;
-    }
-
-    let read =
-        async |tx: &mut ReadTx<'_>| undo::is_too_late(tx, operation.operation_id, action).await;
-    let is_too_late = context.store.read_service(&operation.service, read).await;
-    !is_too_late.unwrap_or_default()
-}
-
 /// Draws a count for each outcome and error.
 pub fn draw(id: Uuid, items: &[MessageOutcome], layout: &Layout) -> Screen {
     let per_message = false;
@@ -145,7 +80,7 @@ pub fn note_beside_report(console: &mut Console, id: Uuid, items: &[MessageOutco
     console.note(&summarize(items));
     let failures = Vec::from_iter(items.iter().filter(|item| item.outcome.has_failed_again()));
     warn_about_failures(console, id, &failures);
-    suggest_steps(console, id, items.iter());
+    outcome_links::suggest(console, id, items.iter());
 }
 
 /// Prints the outcomes of the changed messages in groups, or individually with `per_message`.
@@ -191,7 +126,7 @@ pub(super) fn print(
     for blind_spot in blind_spots(items) {
         console.note(blind_spot);
     }
-    suggest_steps(console, id, items.iter());
+    outcome_links::suggest(console, id, items.iter());
     Ok(())
 }
 
