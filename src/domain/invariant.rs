@@ -262,9 +262,7 @@ impl BuiltInInvariant {
                 ("promote", "dead-letter it and put it on hold")
             }
             Self::ParkedPastUntil => ("stream blocked", "see why it isn't being claimed"),
-            Self::StreamBlockedForEver => {
-                ("promote", "unblock the stream without running it again")
-            }
+            Self::StreamBlockedForEver => ("stream blocked", "see how to unblock the stream"),
             Self::InboxAboutToBeDeleted => ("promote", "keep it as a dead letter"),
         };
 

@@ -101,20 +101,17 @@ fn the_screens_repeat_the_numbers_of_the_overview() {
 }
 
 #[suite::test]
-fn the_list_of_findings_explains_the_other_counts() {
+fn the_list_of_findings_counts_those_about_deadlines_separately() {
     let demo = start();
     run(&demo, "reconcile checkout");
     let screen = |line: &str| text_of(&run(&demo, line));
 
     let list = screen("finding list --state open");
     let number = |pattern| numbers(&list, pattern)[0];
-    let without_overdue = number("# findings are open") - number("# findings about deadlines");
-    let in_overview = without_overdue - number("# other findings about");
+    let without_overdue = number("# findings are open") - number("# only say that");
 
     let check = screen("check invariants");
     assert_eq!(numbers(&check, "# open findings"), [without_overdue]);
-    let overview = screen("overview");
-    assert_eq!(numbers(&overview, "# other findings"), [in_overview]);
 }
 
 #[suite::test]
@@ -224,8 +221,9 @@ fn a_finding_whose_message_was_changed_suggests_another_check() {
     .stdout;
     let show = format!("finding show {}", finding.trim());
 
-    let promote = run(&demo, &show).next_steps()[0].replace(" --profile demo", "");
-    run(&demo, &format!("{promote} --reason r --yes")).expect_status(0);
+    let explain = run(&demo, &show).next_steps()[0].replace(" --profile demo", "");
+    let message = explain.strip_prefix("stream blocked ").unwrap();
+    run(&demo, &format!("promote {message} --reason r --yes")).expect_status(0);
 
     assert_eq!(
         run(&demo, &show).next_steps(),

@@ -2,25 +2,20 @@
 //!
 //! This needs only the `whizbang_operator` schema, not a service.
 
-use std::collections::BTreeSet;
-
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use uuid::Uuid;
 
-use super::recheck::closing_step;
 use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::domain::finding::{InvariantFinding, STATES};
 use crate::domain::invariant::InvariantSeverity;
-use crate::domain::saga::SagaKey;
 use crate::domain::scope::ServiceScope;
 use crate::domain::sort_order::{TimeOrder, TimePosition};
 use crate::error::{ExitStatus, Result};
 use crate::flags::time::parse_bound;
 use crate::invocation::suggest::command;
-use crate::monitoring::health::saga_counts::SagaCounts;
 use crate::output::format::{
     Cell, Column, ColumnSelection, Field, InService, NextStep, ReportKind, ReportShape, Tone,
 };
@@ -94,21 +89,12 @@ impl FindingListArgs {
             until: parse_bound("--until", flags.until)?,
         };
 
-        let sagas = count_sagas(context).await;
         let mut findings = FindingListing {
             filter,
             order: self.sort,
-            reported_sagas: sagas.reported(),
-            postponed_sagas: sagas.postponed,
             shown: FindingTotals::default(),
         };
         let status = listing::run(context, &mut findings, &self.page).await?;
-
-        if context.console.layout().shows_screen() {
-            for note in findings.shown.explain_other_counts() {
-                context.console.note(&note);
-            }
-        }
 
         let are_all_closed = findings.shown.critical + findings.shown.warnings == 0;
         if status == ExitStatus::Found && are_all_closed && findings.filter.states.is_empty() {
@@ -119,20 +105,6 @@ impl FindingListArgs {
         }
         Ok(status)
     }
-}
-
-/// Finds the sagas that the overview reports. They only affect the notes and the suggestion, so
-/// there are none if they can't be read.
-async fn count_sagas(context: &mut Context<'_>) -> SagaCounts {
-    let definitions = &context.settings.sagas.or_default().value;
-    if definitions.is_empty() || !context.console.layout().shows_screen() {
-        return SagaCounts::default();
-    }
-
-    let finds_postponed = true;
-    let read =
-        async |tx: &mut ReadTx<'_>| SagaCounts::fetch(tx, definitions, finds_postponed).await;
-    context.store.read(read).await.unwrap_or_default()
 }
 
 /// Fetches the newest open findings.
@@ -147,8 +119,6 @@ pub async fn fetch_open(
             ..FindingFilter::default()
         },
         order: TimeOrder::Newest,
-        reported_sagas: BTreeSet::new(),
-        postponed_sagas: BTreeSet::new(),
         shown: FindingTotals::default(),
     };
     listing::fetch_first(&mut context.store, &mut findings, limit).await
@@ -165,8 +135,6 @@ pub(super) fn selected_services(context: &Context<'_>) -> Vec<String> {
 struct FindingListing {
     filter: FindingFilter,
     order: TimeOrder,
-    reported_sagas: BTreeSet<SagaKey>,
-    postponed_sagas: BTreeSet<SagaKey>,
     shown: FindingTotals,
 }
 
@@ -181,30 +149,9 @@ struct FindingTotals {
     settled: u64,
     /// Open findings that only say that a saga is overdue.
     overdue: u64,
-    /// The other open findings that follow from a saga that is reported as stuck.
-    of_stuck_sagas: u64,
 }
 
 impl FindingTotals {
-    /// Says why `check` and the overview count fewer findings.
-    fn explain_other_counts(&self) -> Vec<String> {
-        let mut notes = Vec::new();
-        if self.overdue > 0 {
-            let count = counted(self.overdue, "finding", "findings");
-            notes.push(format!(
-                "`check` and the overview leave out {count} about deadlines, and count stuck sagas \
-                 instead. Only `reconcile` closes those findings."
-            ));
-        }
-        if self.of_stuck_sagas > 0 {
-            let count = counted(self.of_stuck_sagas, "other finding", "other findings");
-            notes.push(format!(
-                "The overview leaves out {count} about sagas that it reports as stuck."
-            ));
-        }
-        notes
-    }
-
     fn describe(&self) -> String {
         let open = counted(
             self.critical + self.warnings,
@@ -221,13 +168,20 @@ impl FindingTotals {
             ),
             (critical, _) => format!("{open}, {critical} of them critical."),
         };
-        match self.settled {
-            0 => open,
-            settled => format!(
-                "{open} {} closed or resolved.",
-                counted(settled, "is", "are")
-            ),
+
+        let mut sentences = vec![open];
+        if self.overdue > 0 {
+            sentences.push(counted(
+                self.overdue,
+                "only says that a saga is overdue.",
+                "only say that a saga is overdue.",
+            ));
         }
+        if self.settled > 0 {
+            let settled = counted(self.settled, "is", "are");
+            sentences.push(format!("{settled} closed or resolved."));
+        }
+        sentences.join(" ")
     }
 }
 
@@ -277,22 +231,21 @@ impl listing::PagedList for FindingListing {
 
         if row.is_open() && row.is_past_deadline() {
             self.shown.overdue += 1;
-        } else if row.is_open() && row.follows_from(&self.reported_sagas) {
-            self.shown.of_stuck_sagas += 1;
         }
     }
 
-    /// Those that the overview counts come first, because it suggests this list for them. The
-    /// critical ones among them go before the warnings.
+    /// A finding that may only follow from a stuck saga comes late, because `saga stuck` covers it.
     fn urgency(&self, row: &InvariantFinding) -> u8 {
-        if !row.is_open() || row.follows_from(&self.postponed_sagas) {
+        if !row.is_open() {
             0
-        } else if row.is_past_deadline() || row.follows_from(&self.reported_sagas) {
+        } else if row.is_past_deadline() {
             1
-        } else if row.is_critical() {
-            3
-        } else {
+        } else if row.saga_id.is_some() && row.is_symptom_of_stuck_saga() {
             2
+        } else if row.is_critical() {
+            4
+        } else {
+            3
         }
     }
 
@@ -302,8 +255,7 @@ impl listing::PagedList for FindingListing {
 
     fn next_steps(&self, first: &InvariantFinding, _service: &str) -> Vec<NextStep> {
         let show = command!("finding show {}", first.finding_id);
-        let show = NextStep::new(&show, "see the details of one finding");
-        std::iter::once(show).chain(closing_step(first)).collect()
+        vec![NextStep::new(&show, "see what to do")]
     }
 
     fn to_line(&self, row: InvariantFinding) -> DecodedRow<InvariantFinding> {

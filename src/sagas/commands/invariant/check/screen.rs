@@ -228,10 +228,12 @@ pub(super) fn next_steps(results: &[InvariantResult]) -> Vec<NextStep> {
 fn first_step(result: &InvariantResult) -> Option<NextStep> {
     let violations = result.violations_with_findings();
     let (violation, finding) = violations.first()?;
-    if let Some(remedy) = result.remedy(violation) {
-        return Some(NextStep::new(&remedy.command, remedy.purpose));
+    if let Some(finding) = finding {
+        let show = command!("finding show {}", finding.finding_id);
+        return Some(NextStep::new(&show, "see how to fix the first one"));
     }
 
-    let show = command!("finding show {}", (*finding)?.finding_id);
-    Some(NextStep::new(&show, "see how to fix the first one"))
+    // Without a finding, no other screen has the remedy.
+    let remedy = result.remedy(violation)?;
+    Some(NextStep::new(&remedy.command, remedy.purpose))
 }
