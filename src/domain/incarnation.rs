@@ -126,14 +126,3 @@ pub fn recovery_scan_note(rules: RecoveryRules) -> String {
          loss{except}."
     )
 }
-
-/// A note on how many dead letters the service recovers at a time (facts §2).
-pub fn recovery_batch_note(rules: RecoveryRules) -> &'static str {
-    // Services with campaigns take a larger batch after each successful scan.
-    if rules.sweep_keeps_held {
-        "The service retries 50 per batch at first, up to 2000 if they succeed, or 20 while it is \
-         busy. It pauses for 1h if most messages fail in three consecutive batches."
-    } else {
-        "The service retries up to 200 per batch."
-    }
-}

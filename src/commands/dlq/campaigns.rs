@@ -7,7 +7,7 @@ use crate::base::text::truncate_width;
 use crate::domain::campaign::{Campaign, CampaignVerdict, HeldCohort};
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::invocation::suggest::{command, quote};
+use crate::invocation::suggest::command;
 use crate::output::format::{
     Cell, Column, Field, InService, ReportKind, ReportShape, Summary, Tone,
 };
@@ -28,13 +28,6 @@ pub struct DlqCampaignsArgs {
     limit: Option<u32>,
 }
 
-struct ServiceCohorts {
-    service: String,
-    can_release: bool,
-    /// `None` if the service doesn't support campaigns.
-    cohorts: Option<Vec<HeldCohort>>,
-}
-
 impl DlqCampaignsArgs {
     /// Lists the campaigns, latest first, and the errors that have held dead letters but no
     /// campaign.
@@ -46,25 +39,14 @@ impl DlqCampaignsArgs {
         let services = context
             .store
             .read_each(async |tx| {
-                Ok(ServiceCohorts {
-                    service: tx.capabilities().service.clone(),
-                    // The recovery of an older service damages messages, so it is never suggested.
-                    can_release: tx.capabilities().has_function(campaigns::RELEASE_FUNCTION)
-                        && tx.capabilities().recovery_rules().follows_message,
-                    cohorts: campaigns::list(tx, limit).await?,
-                })
+                let cohorts = campaigns::list(tx, limit).await?;
+                Ok((tx.capabilities().service.clone(), cohorts))
             })
             .await?;
 
         let mut rows = Vec::new();
         let mut unsupported_services = Vec::new();
-        let mut release = None;
-        for ServiceCohorts {
-            service,
-            can_release,
-            cohorts,
-        } in services
-        {
+        for (service, cohorts) in services {
             let Some(mut cohorts) = cohorts else {
                 unsupported_services.push(service);
                 continue;
@@ -76,13 +58,6 @@ impl DlqCampaignsArgs {
                 ));
             }
 
-            if can_release
-                && release.is_none()
-                && let Some(cohort) = cohorts.iter().find(|cohort| is_waiting(cohort))
-            {
-                let command = command!("dlq release-cohort {}", quote(&cohort.fingerprint));
-                release = Some(command.for_service(service.as_str()));
-            }
             rows.extend(
                 cohorts
                     .into_iter()
@@ -112,10 +87,9 @@ impl DlqCampaignsArgs {
             );
         }
 
-        if let Some(release) = release {
+        if rows.iter().any(|row| is_waiting(row)) {
             let groups = command!("dlq groups --status needs-decision").in_whole_fleet();
-            context.suggest(&groups, "see which errors are transient");
-            context.suggest(&release, "requeue those of one error now");
+            context.suggest(&groups, "see what to do with them");
         }
         Ok(status)
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::{Args, ValueEnum};
 
-use super::totals::{self, DecisionCounts};
+use super::totals;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::{
@@ -150,7 +150,6 @@ impl DlqHistogramArgs {
             })
             .await?;
         let histograms: Vec<_> = histograms.into_iter().flatten().collect();
-        let known = count_decisions(&histograms);
 
         let status = histogram::print(
             context,
@@ -160,38 +159,11 @@ impl DlqHistogramArgs {
             histograms,
             &list_command,
         )?;
-        // By status, the table is those totals.
-        if self.by != DeadLetterGroupBy::Status {
-            totals::print(context, &filter, known).await?;
-        }
         if requested.statuses.is_empty() {
             totals::mention_closed(context, &requested).await?;
         }
         Ok(status)
     }
-}
-
-/// Adds up the groups, unless there are none, some are beyond the limit, or their decisions
-/// weren't counted.
-fn count_decisions(histograms: &[(String, RowHistogram)]) -> Option<DecisionCounts> {
-    let groups = || {
-        histograms
-            .iter()
-            .flat_map(|(_, histogram)| &histogram.groups)
-    };
-    let total: i64 = histograms
-        .iter()
-        .map(|(_, histogram)| histogram.total)
-        .sum();
-    let shown_total: i64 = groups().map(|group| group.count).sum();
-    let needs_decision = groups()
-        .map(|group| group.needs_decision)
-        .sum::<Option<i64>>()?;
-
-    (total > 0 && shown_total == total).then_some(DecisionCounts {
-        total,
-        needs_decision,
-    })
 }
 
 async fn read_histogram(

@@ -1,4 +1,4 @@
-//! The totals below `dlq list`, `dlq groups` and `dlq histogram`, which all three word alike.
+//! The totals of dead letters, which the lists count and word alike.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

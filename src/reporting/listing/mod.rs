@@ -168,25 +168,9 @@ pub trait PagedList {
         0
     }
 
-    /// A tip for someone who has more rows than a page, and hasn't chosen the columns.
-    fn note_when_long(&self) -> Option<&'static str> {
-        None
-    }
-
     /// The commands to suggest, given the first row shown that needs attention, or else the first
     /// row shown.
     fn next_steps(&self, _first: &Self::Row, _service: &str) -> Vec<NextStep> {
-        Vec::new()
-    }
-
-    /// The last commands to suggest, given the first row shown. They may change all rows of the
-    /// list only if the page had them all, and they are of one service.
-    fn closing_steps(
-        &self,
-        _first: &Self::Key,
-        _service: &str,
-        _is_whole_list: bool,
-    ) -> Vec<NextStep> {
         Vec::new()
     }
 
@@ -261,13 +245,6 @@ pub async fn run<L: PagedList>(
         context.console.note(&page.describe_limit());
     } else {
         context.console.offer_next_page(&page);
-    }
-    if (is_cut_to_fit || page.next.is_some())
-        && !page.is_requested
-        && context.console.layout().shows_screen()
-        && let Some(note) = list.note_when_long()
-    {
-        context.console.note(note);
     }
     context.console.suggest(steps);
 
@@ -384,8 +361,6 @@ async fn print_page<L: PagedList>(
     let mut warnings = Vec::new();
     let mut steps = Vec::new();
     let mut highest_urgency = None;
-    let mut first = None;
-    let mut has_one_service = true;
     'chunks: loop {
         for (service, row) in chunk.rows {
             let is_match = list.matches_filter(&row);
@@ -404,8 +379,6 @@ async fn print_page<L: PagedList>(
                 highest_urgency = urgency;
             }
 
-            let (_, first_service) = first.get_or_insert_with(|| (key.clone(), service.clone()));
-            has_one_service &= *first_service == service;
             list.on_row_shown(&row);
             count += 1;
             if count > printed_limit {
@@ -424,10 +397,6 @@ async fn print_page<L: PagedList>(
 
     let whole_count = (page_args.after.is_none() && next.is_none()).then_some(count);
     let (total, headline) = sum_up(list, store, whole_count, needs_totals).await;
-    let is_whole_list = whole_count.is_some() && has_one_service && store.omissions().is_empty();
-    if let Some((key, service)) = first {
-        steps.extend(list.closing_steps(&key, &service, is_whole_list));
-    }
     let page = PageInfo {
         limit,
         count: writer.row_count(),

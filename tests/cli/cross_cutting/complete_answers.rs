@@ -38,7 +38,6 @@ async fn a_list_that_is_cut_off_says_how_to_get_all(db: TestDatabase) {
         let list = run(&db, &format!("dlq list {flags}")).expect_status(0);
         list.assert_stderr_contains("50 of 51 rows. Use --limit 51");
     }
-    run(&db, "dlq list").assert_stderr_contains("status,payload.OrderNumber,error");
     run(&db, "dlq list --all").assert_stderr_contains("--limit");
     assert_eq!(run(&db, "dlq list -o csv --limit 51").stderr, "");
     assert_eq!(run(&db, "dlq list -o csv --limit 5 -q").stderr, "");

@@ -86,9 +86,7 @@ async fn filters_counts_and_metrics_agree_with_the_status_field(db: TestDatabase
         closed.len(),
     );
     list.assert_stderr_contains(&totals);
-    for line in ["dlq list --limit 1", "dlq histogram"] {
-        run_line(&db, &format!("{line} {all}")).assert_stderr_contains(&totals);
-    }
+    run_line(&db, &format!("dlq list --limit 1 {all}")).assert_stderr_contains(&totals);
     run_line(&db, "report").assert_stdout_contains(&totals);
 
     let to_decide = format!("{} dead letters need a decision", count("needs-decision"));

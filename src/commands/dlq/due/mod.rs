@@ -13,7 +13,7 @@ use crate::base::instant::Instant;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::filter::DeadLetterFilter;
-use crate::domain::incarnation::{recovery_batch_note, recovery_scan_note};
+use crate::domain::incarnation::recovery_scan_note;
 use crate::domain::judgement::Judgement;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::RecoveryStatus;
@@ -60,7 +60,6 @@ impl DlqDueArgs {
 
         let mut list = DueListing {
             filter,
-            explains_batches: !context.console.layout().shows_screen(),
             shown: DueTotals::default(),
             scan_notes: BTreeSet::new(),
             running_campaign_count: 0,
@@ -75,8 +74,6 @@ const MAX_CAMPAIGNS: i64 = 100;
 
 struct DueListing {
     filter: DeadLetterFilter,
-    /// Whether the notes include the service's batch sizes, which most people don't need.
-    explains_batches: bool,
     shown: DueTotals,
     /// Notes on how each service scans for due dead letters, which depends on its version.
     scan_notes: BTreeSet<String>,
@@ -168,12 +165,7 @@ impl listing::PagedList for DueListing {
     ) -> Result<Vec<Self::Row>> {
         let now = tx.now();
         let rules = tx.capabilities().recovery_rules();
-        let mut scan_note = vec![recovery_scan_note(rules)];
-        scan_note.extend(
-            self.explains_batches
-                .then(|| recovery_batch_note(rules).to_owned()),
-        );
-        self.scan_notes.insert(scan_note.join(" "));
+        self.scan_notes.insert(recovery_scan_note(rules));
         if after.is_none() {
             self.inspect_service(tx).await?;
         }

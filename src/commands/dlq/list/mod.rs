@@ -369,13 +369,6 @@ impl listing::PagedList for DeadLetterListing {
         ]
     }
 
-    fn note_when_long(&self) -> Option<&'static str> {
-        Some(
-            "To show a field of the payload too, use for example --columns \
-             dead_letter_id,dead_lettered_at,message_type,status,payload.OrderNumber,error",
-        )
-    }
-
     fn note_when_empty(&self) -> Option<&'static str> {
         self.filter.messages.note_when_nothing_found()
     }
