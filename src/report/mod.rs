@@ -2,7 +2,7 @@
 //! still needs attention.
 //!
 //! `gather` reads an [`Incident`] for each service. The page, the JSON and the terminal summary are
-//! all made from it.
+//! all made from it. `sections` describes what the page and the Markdown document have in common.
 
 mod chart;
 mod gather;
@@ -14,6 +14,7 @@ mod money;
 mod page;
 mod results;
 mod screen;
+mod sections;
 mod summary;
 mod time_format;
 

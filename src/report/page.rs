@@ -2,16 +2,12 @@
 
 use super::chart::{ChartLayer, render_chart};
 use super::html::{Html, Markup, html, render_prose};
-use super::incident::{
-    ErrorGroup, Incident, MoneySum, ReportPart, ReportedChange, ReportedHold, ReportedProblem,
-    TopRows,
-};
-use super::summary::{self, Figure, ReportVerdict, UNKNOWN, format_count};
+use super::incident::Incident;
+use super::sections::{self, CustomerNames, RowValue, Section, SectionBody, SectionTable};
+use super::summary::{self, Figure, ReportVerdict, UNKNOWN};
 use super::time_format::ReportZone;
 use crate::base::duration::format_exact;
-use crate::domain::operation::OperationState;
 use crate::domain::tables::WorkTable;
-use crate::store::service::health::incident::AffectedCustomer;
 
 pub(super) fn render(incidents: &[Incident], unreachable: &[String], zone: ReportZone) -> String {
     let names: Vec<String> = incidents.iter().map(Incident::name).collect();
@@ -79,28 +75,14 @@ fn render_index(incidents: &[Incident], unreachable: &[String]) -> Html {
 }
 
 fn render_service(number: i64, incident: &Incident, zone: ReportZone) -> Html {
-    let sections = [
-        ("left", "Needs attention", render_problems(incident)),
-        ("held", "On hold", render_holds(incident, zone)),
-        ("done", "Actions taken", render_changes(incident, zone)),
-        ("when", "Timeline", render_timeline(incident, zone)),
-        ("errors", "Errors", render_errors(incident, zone)),
-        ("customers", "Customers", render_customers(incident)),
-        ("money", "Money", render_money(incident)),
-    ];
-
-    let links = sections
-        .iter()
-        .map(|(id, title, _)| html!("<a href='#{}{}'>{}</a>", id, number, title));
-    let bodies = sections.iter().map(|(id, title, body)| {
-        html!(
-            "<section id='{}{}'><h2>{}</h2>{}</section>\n",
-            id,
-            number,
-            title,
-            body
-        )
-    });
+    let mut links = Vec::new();
+    let mut bodies = Vec::new();
+    let sections = sections::describe(incident, zone, CustomerNames::Shown);
+    for (position, section) in (1_i64..).zip(&sections) {
+        let id = html!("s{}-{}", number, position);
+        links.push(html!("<a href='#{}'>{}</a>", id, section.title));
+        bodies.push(render_section(&id, section, incident, zone));
+    }
 
     html!(
         "<article id='s{}'><header><p class='kicker'>Incident report</p><h1>{}</h1>\
@@ -112,8 +94,8 @@ fn render_service(number: i64, incident: &Incident, zone: ReportZone) -> Html {
         format_exact(incident.window.length()),
         zone.format_long(incident.read_at),
         render_summary(number, incident),
-        links.collect::<Html>(),
-        bodies.collect::<Html>(),
+        Html::from_iter(links),
+        Html::from_iter(bodies),
     )
 }
 
@@ -130,21 +112,10 @@ fn render_summary(number: i64, incident: &Incident) -> Html {
         .iter()
         .map(|(label, text)| render_fact(label, text))
         .collect();
-
-    let mut notes = Vec::new();
-    if incident.failures().next().is_some() {
-        notes.push(render_note(
-            "This report is incomplete. Each section notes what is missing.",
-        ));
-    }
-    if incident.shared_dead_letters {
-        notes.push(render_note(
-            "Dead letters are shared by all services in this database.",
-        ));
-    }
+    let notes = summary::notes(incident).into_iter().map(render_note);
 
     html!(
-        "<a class='verdict {}' href='#left{}'>{}</a>{}\
+        "<a class='verdict {}' href='#s{}-1'>{}</a>{}\
          <dl class='figures'>{}</dl><dl class='facts'>{}</dl>",
         state,
         number,
@@ -183,37 +154,84 @@ fn render_note(text: &str) -> Html {
     html!("<p class='gap'>{}</p>", render_prose(text))
 }
 
-fn render_gaps(incident: &Incident, part: ReportPart) -> Html {
-    incident
-        .gaps
-        .iter()
-        .filter(|gap| gap.part == part)
-        .map(|gap| render_note(&gap.explanation))
-        .collect()
-}
-
-/// Renders a list, or `empty_message` if there are no rows.
-fn render_list<T>(class: &str, rows: &[T], empty_message: &str, row: impl Fn(&T) -> Html) -> Html {
-    if rows.is_empty() {
-        return html!("<p class='empty'>{}</p>", empty_message);
-    }
+fn render_section(id: &Html, section: &Section, incident: &Incident, zone: ReportZone) -> Html {
+    let about = section
+        .about
+        .map(|about| html!("<p class='about'>{}</p>", about));
+    let gaps: Html = section.gaps(incident).map(render_note).collect();
+    let body = match &section.body {
+        SectionBody::Sentence(sentence) => html!("<p class='empty'>{}</p>", sentence),
+        SectionBody::Table(table) => render_table(table),
+        SectionBody::Impact => render_charts(incident, zone),
+    };
 
     html!(
-        "<ol class='list {}'>{}</ol>",
-        class,
-        rows.iter().map(row).collect::<Html>()
+        "<section id='{}'><h2>{}</h2>{}{}{}</section>\n",
+        id,
+        section.title,
+        about,
+        gaps,
+        body
     )
 }
 
-fn render_truncation_note(shown_count: usize, total: i64) -> Option<Html> {
-    let omitted_count = total - shown_count as i64;
-    if omitted_count <= 0 {
-        return None;
+/// Renders a table. A command is too long for a column, so it has a line below its row.
+fn render_table(table: &SectionTable) -> Html {
+    let class = |column| {
+        if table.is_numeric(column) {
+            "number"
+        } else {
+            "text"
+        }
+    };
+    let headings = table.headings.iter().enumerate();
+    let headings =
+        headings.map(|(column, heading)| html!("<th class='{}'>{}</th>", class(column), heading));
+
+    let rows = table.rows.iter().map(|row| {
+        let cells = row.values.iter().enumerate().map(|(column, value)| {
+            html!("<td class='{}'>{}</td>", class(column), render_value(value))
+        });
+        let command = row.command.as_ref().map(|command| {
+            html!(
+                "<tr><td colspan='{}'><code class='command'>{}</code></td></tr>",
+                row.values.len() as i64,
+                command
+            )
+        });
+        html!(
+            "<tbody><tr>{}</tr>{}</tbody>\n",
+            Html::from_iter(cells),
+            command
+        )
+    });
+
+    let footnote = table.footnote.as_ref();
+    html!(
+        "<div class='table'><table><thead><tr>{}</tr></thead>{}</table></div>{}",
+        Html::from_iter(headings),
+        Html::from_iter(rows),
+        footnote.map(|note| html!("<p class='small'>{}</p>", note)),
+    )
+}
+
+fn render_value(value: &RowValue) -> Html {
+    match value {
+        RowValue::Text(text) => html!("<bdi>{}</bdi>", text),
+        RowValue::Prose(text) => render_prose(text),
+        RowValue::Code(text) => html!("<code>{}</code>", text),
+        RowValue::Time(text) => html!("<span class='small time'>{}</span>", text),
+        RowValue::Count(count) => html!("{}", count),
+        RowValue::Meter { count, max_count } => {
+            html!("<b>{}</b>{}", count, render_meter(*count, *max_count))
+        }
+        RowValue::State(state) => html!("<span class='tag {0}'>{0}</span>", state),
+        RowValue::Remark { state, text } => html!("<span class='tag {}'>{}</span>", state, text),
+        RowValue::Several(values) => {
+            let values = values.iter().map(render_value);
+            values.map(|value| html!("{} ", value)).collect()
+        }
     }
-    Some(html!(
-        "<p class='small'>Top results by dead letter count. {} more not shown.</p>",
-        omitted_count
-    ))
 }
 
 fn render_meter(count: i64, max_count: i64) -> Html {
@@ -225,7 +243,7 @@ fn render_meter(count: i64, max_count: i64) -> Html {
     )
 }
 
-fn render_timeline(incident: &Incident, zone: ReportZone) -> Html {
+fn render_charts(incident: &Incident, zone: ReportZone) -> Html {
     let changes: Vec<_> = incident
         .changes
         .iter()
@@ -234,47 +252,33 @@ fn render_timeline(incident: &Incident, zone: ReportZone) -> Html {
         .map(|change| change.started_at)
         .collect();
 
-    let figure = |part: ReportPart,
-                  title: &str,
-                  introduction: &str,
-                  layers: Vec<ChartLayer<'_>>| {
+    let figure = |title: &str, introduction: &str, layers: Vec<ChartLayer<'_>>| {
         html!(
-            "<figure><figcaption><h3>{}</h3><p class='small'>{}</p></figcaption>{}{}</figure>\n",
+            "<figure><figcaption><h3>{}</h3><p class='small'>{}</p></figcaption>{}</figure>\n",
             title,
             introduction,
-            render_gaps(incident, part),
             render_chart(&incident.window, &layers, &changes, zone),
         )
     };
 
     let dead_letters = figure(
-        ReportPart::DeadLetters,
         "Dead letters",
         "By time dead-lettered. A replayed message may not count as recovered until it has run. \
          Deleted dead letters are not included.",
         dead_letter_layers(incident),
     );
     let stuck = figure(
-        ReportPart::StuckStreams,
         "Streams that are still stuck",
         "By the time their first waiting message was stored. They may have become stuck later.",
         stuck_layers(incident),
     );
     let backlog = figure(
-        ReportPart::Backlog,
         "Unprocessed messages",
         "By time stored. Includes the backlog, and running and parked messages.",
         backlog_layers(incident),
     );
 
-    html!(
-        "<p class='about'>The database keeps no history of stuck streams or of the backlog. \
-         Those two charts show only what is still waiting, \
-         so the incident may have been larger.</p>{}{}{}",
-        dead_letters,
-        stuck,
-        backlog,
-    )
+    Html::from_iter([dead_letters, stuck, backlog])
 }
 
 fn dead_letter_layers(incident: &Incident) -> Vec<ChartLayer<'_>> {
@@ -329,284 +333,4 @@ fn backlog_layers(incident: &Incident) -> Vec<ChartLayer<'_>> {
         });
     }
     layers
-}
-
-fn render_errors(incident: &Incident, zone: ReportZone) -> Html {
-    let Some(errors) = &incident.errors else {
-        return render_gaps(incident, ReportPart::Errors);
-    };
-
-    let max_count = errors
-        .rows
-        .iter()
-        .map(|group| group.count)
-        .max()
-        .unwrap_or(0);
-    let empty_message = "No dead letters were found in this period.";
-    let rows = render_list("errors", &errors.rows, empty_message, |group| {
-        error_row(group, max_count, zone)
-    });
-
-    html!(
-        "<p class='about'>Dead letters grouped by error signature, \
-         with ids, numbers and quoted values removed.</p>{}{}",
-        rows,
-        render_truncation_note(errors.rows.len(), errors.total),
-    )
-}
-
-fn error_row(group: &ErrorGroup, max_count: i64, zone: ReportZone) -> Html {
-    let tag = if group.needs_decision > 0 {
-        let undecided = format_count(group.needs_decision, "needs a decision", "need a decision");
-        html!("<span class='tag warning'>{}</span> ", undecided)
-    } else {
-        Html::default()
-    };
-    let signature = group
-        .signature
-        .as_ref()
-        .map(|signature| html!(" · signature <code>{}</code>", signature));
-
-    html!(
-        "<li><div><b class='count'>{}</b>{}</div>\
-         <div><p>{}</p><p class='small'>{}{} to {}{}</p>\
-         <code class='command quiet'>{}</code></div></li>\n",
-        group.count,
-        render_meter(group.count, max_count),
-        summary::error_text(group),
-        tag,
-        zone.format_short(group.first_seen),
-        zone.format_short(group.last_seen),
-        signature,
-        group.command,
-    )
-}
-
-fn render_customers(incident: &Incident) -> Html {
-    let tenants = incident
-        .tenants
-        .as_ref()
-        .map(|tenants| render_affected("Tenant", tenants));
-    let customers = incident
-        .customers
-        .as_ref()
-        .map(|customers| render_affected("Customer", customers));
-
-    html!(
-        "<p class='about'>Tenants and customers with dead letters, \
-         based on each message's scope.</p>{}{}{}",
-        render_gaps(incident, ReportPart::Customers),
-        tenants,
-        customers,
-    )
-}
-
-fn render_affected(title: &str, top_rows: &TopRows<AffectedCustomer>) -> Html {
-    if top_rows.total == 0 {
-        return html!(
-            "<p class='empty'>No dead letter from this period has a {} in its scope.</p>",
-            title.to_lowercase()
-        );
-    }
-
-    let max_count = top_rows.rows.first().map_or(0, |row| row.count);
-    let rows = top_rows.rows.iter().map(|row| affected_row(row, max_count));
-    let named_count = top_rows
-        .rows
-        .iter()
-        .filter(|row| row.tenant.is_some() || row.customer.is_some())
-        .count();
-
-    html!(
-        "{}{}",
-        render_table([title, "Dead letters", "Not recovered"], rows.collect()),
-        render_truncation_note(named_count, top_rows.total)
-    )
-}
-
-fn affected_row(row: &AffectedCustomer, max_count: i64) -> Html {
-    let name = match (&row.customer, &row.tenant) {
-        (Some(customer), Some(tenant)) => {
-            html!(
-                "<bdi>{}</bdi> <span class='small'>in {}</span>",
-                customer,
-                tenant
-            )
-        }
-        (Some(name), None) | (None, Some(name)) => html!("<bdi>{}</bdi>", name),
-        (None, None) => html!("<span class='small'>no tenant</span>"),
-    };
-
-    html!(
-        "<tr><td>{}{}</td><td>{}</td><td>{}</td></tr>\n",
-        name,
-        render_meter(row.count, max_count),
-        row.count,
-        row.not_recovered
-    )
-}
-
-fn render_table(headings: [&str; 3], rows: Html) -> Html {
-    let headings: Html = headings
-        .iter()
-        .map(|heading| html!("<th>{}</th>", heading))
-        .collect();
-
-    html!(
-        "<table><thead><tr>{}</tr></thead><tbody>{}</tbody></table>",
-        headings,
-        rows
-    )
-}
-
-fn render_money(incident: &Incident) -> Html {
-    if incident.money.is_empty() && !incident.has_gap(ReportPart::Money) {
-        return html!(
-            "<p class='empty'>No dead letters were found in this period, \
-             and all sagas have ended.</p>"
-        );
-    }
-
-    let introduction = if incident.money.is_empty() {
-        Html::default()
-    } else {
-        html!(
-            "<p class='about'>These amounts are affected, but not necessarily lost. \
-             The totals overlap, so don't add them. \
-             Each message counts once, but one order may have several messages. \
-             Saga totals reflect current status and include older sagas.</p>"
-        )
-    };
-    let tables: Html = summary::sums_by_source(incident).map(money_table).collect();
-
-    html!(
-        "{}{}{}",
-        introduction,
-        tables,
-        render_gaps(incident, ReportPart::Money)
-    )
-}
-
-/// Renders the sums of one source, with a row for each currency.
-fn money_table(sums: &[MoneySum]) -> Html {
-    let title = format!("In {}", summary::describe_source(&sums[0]));
-    let unit = if sums[0].saga.is_some() {
-        "Sagas"
-    } else {
-        "Messages"
-    };
-    let rows = sums.iter().map(|sum| {
-        html!(
-            "<tr><td><b>{}</b></td><td>{}</td><td>{}</td></tr>",
-            summary::format_amount(sum),
-            sum.summed_count,
-            sum.unknown_count
-        )
-    });
-
-    render_table([title.as_str(), unit, "No amount"], rows.collect())
-}
-
-fn render_changes(incident: &Incident, zone: ReportZone) -> Html {
-    let empty_message = "No changes were recorded in this period.";
-    let rows = incident.changes.as_deref().map(|changes| {
-        render_list("steps", changes, empty_message, |change| {
-            change_row(change, zone)
-        })
-    });
-
-    html!(
-        "<p class='about'>Changes made with whizbang, who made them and why. \
-         Changes made any other way are not in the audit log.</p>{}{}",
-        rows,
-        render_gaps(incident, ReportPart::Changes),
-    )
-}
-
-fn change_row(change: &ReportedChange, zone: ReportZone) -> Html {
-    let tag = |class: &str, text: &str| html!(" <span class='tag {}'>{}</span>", class, text);
-    let mut tags = Vec::new();
-    if change.state != OperationState::Settled {
-        tags.push(tag("warning", change.state.name()));
-    }
-    if change.approval_skipped {
-        tags.push(tag("critical", "approval skipped"));
-    }
-    for flag in &change.accepted_risks {
-        tags.push(tag("warning", &format!("risk accepted: {flag}")));
-    }
-    if let Some(undone) = change.undone {
-        tags.push(tag("unknown", &format!("{undone} since undone")));
-    }
-    if let Some(ticket) = &change.ticket {
-        tags.push(tag("unknown", ticket));
-    }
-
-    let filter = change.filter.iter();
-    let filter = filter.map(|flags| html!(" <code>{}</code>", flags));
-
-    html!(
-        "<li><div class='small'>{}</div>\
-         <div><p><b>{}</b>{} by <bdi>{}</bdi>: {}{}</p>\
-         <blockquote dir='auto'>{}</blockquote>\
-         <code class='command quiet'>{}</code></div></li>\n",
-        zone.format_short(change.started_at),
-        change.action.as_str(),
-        Html::from_iter(filter),
-        change.actor,
-        change.item_counts,
-        Html::from_iter(tags),
-        change.reason,
-        change.command,
-    )
-}
-
-fn render_holds(incident: &Incident, zone: ReportZone) -> Html {
-    let empty_message = summary::no_holds_message(incident);
-    let rows = render_list("steps", &incident.on_hold, empty_message, |hold| {
-        hold_row(hold, zone)
-    });
-    html!("{}{}", rows, render_gaps(incident, ReportPart::OnHold))
-}
-
-fn hold_row(hold: &ReportedHold, zone: ReportZone) -> Html {
-    let since = hold.since.map(|since| zone.format_short(since));
-    let actor = hold
-        .actor
-        .as_ref()
-        .map(|actor| html!(" by <bdi>{}</bdi>", actor));
-
-    html!(
-        "<li><div class='small'>{}</div>\
-         <div><p><b>{}</b>{}</p>\
-         <blockquote dir='auto'>{}</blockquote>\
-         <code class='command quiet'>{}</code></div></li>\n",
-        since.unwrap_or_default(),
-        hold.description,
-        actor,
-        hold.reason,
-        hold.command,
-    )
-}
-
-fn render_problems(incident: &Incident) -> Html {
-    let verdict = summary::verdict(incident).text;
-    let problems = incident.problems.as_deref().unwrap_or_default();
-
-    html!(
-        "<p class='about'>Current problems, regardless of when they started. \
-         Acknowledged checks are excluded.</p>{}{}",
-        render_list("steps", problems, &verdict, problem_row),
-        render_gaps(incident, ReportPart::Needs),
-    )
-}
-
-fn problem_row(problem: &ReportedProblem) -> Html {
-    html!(
-        "<li><div><span class='tag {0}'>{0}</span></div>\
-         <div><p>{1}</p><code class='command'>{2}</code></div></li>\n",
-        problem.state,
-        render_prose(&problem.text),
-        problem.command,
-    )
 }

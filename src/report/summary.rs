@@ -113,13 +113,16 @@ fn name_postponed_sagas(incident: &Incident) -> Option<String> {
     })
 }
 
-/// The message to show in place of an empty list of holds.
-pub(super) fn no_holds_message(incident: &Incident) -> &'static str {
-    if incident.has_gap(ReportPart::OnHold) {
-        "Nothing is known to be on hold."
-    } else {
-        "Nothing is on hold."
+/// What a reader has to know about the whole report.
+pub(super) fn notes(incident: &Incident) -> Vec<&'static str> {
+    let mut notes = Vec::new();
+    if incident.failures().next().is_some() {
+        notes.push("This report is incomplete. Each section notes what is missing.");
     }
+    if incident.shared_dead_letters {
+        notes.push("Dead letters are shared by all services in this database.");
+    }
+    notes
 }
 
 pub(super) fn error_text(group: &ErrorGroup) -> &str {
@@ -289,7 +292,7 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
 }
 
 /// Groups the sums by source and kind of saga.
-pub(super) fn sums_by_source(incident: &Incident) -> impl Iterator<Item = &[MoneySum]> {
+fn sums_by_source(incident: &Incident) -> impl Iterator<Item = &[MoneySum]> {
     incident
         .money
         .chunk_by(|a, b| a.source == b.source && a.saga == b.saga)

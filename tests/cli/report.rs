@@ -143,6 +143,37 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
         .expect_status(2);
 }
 
+#[suite::test(era(EPlus))]
+async fn markdown_escapes_text_and_has_every_section_but_the_customers(db: TestDatabase) {
+    let letter = order_dead_letter("<b>|[a](b)", "1", "EUR");
+    let id = db.insert(letter).await.to_string();
+    Whizbang::new(&db)
+        .args(["dlq", "hold", &id, "--reason", "<img src=x>", "--yes"])
+        .args(["--ticket", "*@team*"])
+        .run()
+        .expect_status(0);
+
+    let dir = tempfile::tempdir().unwrap();
+    let [page, markdown] = ["incident.html", "incident.md"].map(|name| {
+        let file = dir.path().join(name);
+        let report = Whizbang::new(&db).args(REPORT).args(["--to"]);
+        report.args([&file]).run().expect_status(0);
+        std::fs::read_to_string(file).unwrap()
+    });
+
+    for text in [r"| \<b\>\|\[a\](b) |", r"| \<img src=x\> (`*@team*`) |"] {
+        assert!(markdown.contains(text), "{text} in {markdown}");
+    }
+
+    let page_titles = page.split("<h2>").skip(1);
+    let page_titles = page_titles.filter_map(|rest| rest.split('<').next());
+    let titles = markdown.lines().filter_map(|line| line.strip_prefix("## "));
+    assert_eq!(
+        Vec::from_iter(titles),
+        Vec::from_iter(page_titles.filter(|title| *title != "Customers"))
+    );
+}
+
 #[suite::test(era(C))]
 async fn a_missing_part_hides_no_other(db: TestDatabase) {
     db.insert(Row::outbox()).await;
