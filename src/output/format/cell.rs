@@ -20,7 +20,7 @@ pub struct NestedRows {
 
 impl NestedRows {
     /// Computes the cells of nested rows. `fields` are those that were given to
-    /// [`Column::nested`].
+    /// [`Column::rows_of`].
     pub fn new<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borrow<R>>) -> Self {
         let cells = |row: &R| fields.iter().map(|field| (field.cell)(row)).collect();
         Self {
@@ -82,6 +82,11 @@ pub enum Cell {
 }
 
 impl Cell {
+    /// Converts a value that may be a part of a row, and so can't be moved.
+    pub fn of(value: &(impl Clone + Into<Self>)) -> Self {
+        value.clone().into()
+    }
+
     pub fn text(text: impl Into<String>) -> Self {
         Self::Text(text.into())
     }

@@ -21,7 +21,8 @@ pub struct Column {
     pub is_leading: bool,
     /// Shown in a table only with `--wide` or when named in `--columns`.
     pub is_wide_only: bool,
-    pub is_right_aligned: bool,
+    /// Aligned right even if its cells aren't numbers.
+    is_right_aligned: bool,
     /// Never truncated in a table. A sentence that does not fit is wrapped.
     pub is_untruncated: bool,
     /// Decides which columns are dropped when the table does not fit the terminal.
@@ -50,6 +51,12 @@ pub struct Column {
 }
 
 impl Column {
+    /// The column `service`, which appears only when a read covers several services.
+    pub const SERVICE: Self = Self {
+        is_per_service: true,
+        ..Self::new("service", "schema of the service the row belongs to")
+    };
+
     /// Creates a column that every format shows.
     pub const fn new(key: &'static str, doc: &'static str) -> Self {
         Self {
@@ -111,6 +118,15 @@ impl Column {
         Self {
             nested: Some(fields),
             ..Self::new(key, doc)
+        }
+    }
+
+    /// Declares that the column's cells hold nested rows with these fields.
+    #[must_use]
+    pub const fn rows_of(self, fields: &'static dyn FieldList) -> Self {
+        Self {
+            nested: Some(fields),
+            ..self
         }
     }
 
@@ -226,6 +242,13 @@ impl Column {
         }
     }
 
+    /// Whether a table aligns the column right, given its cells.
+    pub(super) fn aligns_right<'c>(&self, mut cells: impl Iterator<Item = &'c Cell>) -> bool {
+        let is_number = |cell: &Cell| matches!(cell, Cell::Int(_) | Cell::Share(_) | Cell::Age(_));
+        self.is_right_aligned || cells.any(|cell| is_number(cell.plain()))
+    }
+
+    /// Aligns texts or durations right, such as amounts. Counts, shares and ages need no option.
     #[must_use]
     pub const fn align_right(self) -> Self {
         Self {
@@ -331,7 +354,8 @@ pub enum PayloadSource {
     ServiceOrAuditLog,
 }
 
-/// A column together with the function that takes its cell from a row `R`.
+/// A column together with the function that takes its cell from a row `R`. Declare it with
+/// [`fields!`](super::fields!).
 pub struct Field<R> {
     pub column: Column,
     pub cell: fn(&R) -> Cell,

@@ -4,7 +4,7 @@ use std::ops::Deref;
 
 use super::cell::Cell;
 use super::column::{Column, Field};
-use super::json;
+use super::{field, json};
 
 /// How people see the rows of a report.
 ///
@@ -110,7 +110,7 @@ pub struct InService<T> {
 }
 
 impl<T> InService<T> {
-    pub const SERVICE: Field<Self> = Column::service().with_cell(|row| row.service.as_str().into());
+    pub const SERVICE: Field<Self> = field!(|row| Column::SERVICE: row.service);
 
     pub fn new(service: impl Into<String>, row: T) -> Self {
         Self {

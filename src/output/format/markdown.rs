@@ -182,7 +182,7 @@ fn render_list(
 
     let headings: Vec<String> = visible
         .iter()
-        .map(|&index| format_heading(&columns[index]))
+        .map(|&index| format_heading(&columns[index], rows.iter().map(|row| &row[index])))
         .collect();
     let rows = rows.iter().map(|row| {
         visible
@@ -198,8 +198,8 @@ fn render_list(
     table(&headings, rows)
 }
 
-fn format_heading(column: &Column) -> String {
-    let alignment = if column.is_right_aligned { ":" } else { "" };
+fn format_heading<'c>(column: &Column, cells: impl Iterator<Item = &'c Cell>) -> String {
+    let alignment = if column.aligns_right(cells) { ":" } else { "" };
     column.label() + alignment
 }
 

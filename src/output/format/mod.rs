@@ -5,6 +5,7 @@
 mod cell;
 mod cell_text;
 mod column;
+mod declaration;
 mod delimited;
 mod exposition;
 mod fields;
@@ -23,6 +24,7 @@ mod writer;
 
 pub use cell::{Cell, NestedRows, TimedStatus};
 pub use column::{Column, ColumnLookup, Field, PayloadSource};
+pub(crate) use declaration::{field, fields};
 pub use exposition::{Exposition, MetricFamily};
 pub use fields::markdown as fields_markdown;
 pub use fit::{short_error, short_type, wrap};

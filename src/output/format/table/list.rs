@@ -121,7 +121,7 @@ pub fn render_window(table: &NestedRows, window: Range<usize>, layout: &Layout) 
         for (line, (text, tone)) in lines.iter_mut().zip(std::iter::once(heading).chain(cells)) {
             let padding = " ".repeat(width - text.width());
             let text = layout.paint(tone, text);
-            if column.definition.is_right_aligned {
+            if column.is_right_aligned {
                 line.extend([padding, text]);
             } else {
                 line.extend([text, padding]);
@@ -136,6 +136,7 @@ pub fn render_window(table: &NestedRows, window: Range<usize>, layout: &Layout) 
 struct FormattedColumn<'r> {
     definition: &'r Column,
     heading: String,
+    is_right_aligned: bool,
     cells: Vec<&'r Cell>,
     texts: Vec<String>,
 }
@@ -150,6 +151,7 @@ impl<'r> FormattedColumn<'r> {
         Self {
             definition,
             heading: definition.heading(layout),
+            is_right_aligned: definition.aligns_right(cells.iter().copied()),
             cells,
             texts,
         }
@@ -261,7 +263,7 @@ fn build_grid(columns: &[FormattedColumn<'_>], row_count: usize, layout: &Layout
 
     for (grid_column, column) in grid.column_iter_mut().zip(columns) {
         grid_column.set_padding((0, GAP as u16));
-        if column.definition.is_right_aligned {
+        if column.is_right_aligned {
             grid_column.set_cell_alignment(CellAlignment::Right);
         }
     }

@@ -144,6 +144,20 @@ mod tests {
     }
 
     #[test]
+    fn only_numbers_are_aligned_right_without_an_option() {
+        let columns = ["count", "name", "amount"].map(|key| Column::new(key, ""));
+        let columns = [columns[0], columns[1], columns[2].align_right()];
+        let rows = [
+            vec![Cell::None, "a".into(), "1.50".into()],
+            vec![Cell::Int(7).toned(Tone::Urgent), "12".into(), Cell::None],
+        ];
+        assert_eq!(
+            render_list(&columns, &[0, 1, 2], &rows, &Layout::default()),
+            "COUNT  NAME  AMOUNT\n    -  a       1.50\n    7  12         -\n"
+        );
+    }
+
+    #[test]
     fn piped_output_is_not_truncated() {
         let long_text = "word ".repeat(50);
         let output = render(&[row("failed", &long_text)], None, false);
