@@ -47,17 +47,33 @@ pub(super) fn insert_dead_letter_sql() -> String {
         .unwrap()
 }
 
+/// Lets the script go on after an exit code that the reader has to expect.
+fn to_script_line(line: &str) -> String {
+    let expected = if line.starts_with("whizbang replay") {
+        // The reader leaves out the messages whose order is unknown.
+        3
+    } else if line.starts_with("whizbang invariant check") {
+        // The demo violates its invariants.
+        1
+    } else {
+        return format!("{line}\n");
+    };
+
+    // The line may end with a comment.
+    format!("{{ {line}\n}} || [ $? = {expected} ]\n")
+}
+
 fn to_script(page: &str) -> String {
     let mut script = String::new();
     for (language, text) in read_blocks(page) {
         match language.as_str() {
-            "sh" if !SKIPPED_PROGRAMS.iter().any(|name| text.contains(name)) => script += &text,
+            "sh" if !SKIPPED_PROGRAMS.iter().any(|name| text.contains(name)) => {
+                script.extend(text.lines().map(to_script_line));
+            }
             "sql" => script += &format!("psql scratch -v ON_ERROR_STOP=1 <<'SQL'\n{text}SQL\n"),
             "console" => {
-                for command in text.lines().filter_map(|line| line.strip_prefix("$ ")) {
-                    // A replay exits with 3 if the reader leaves some messages out.
-                    script += &format!("{command} || [ $? = 3 ]\n");
-                }
+                let commands = text.lines().filter_map(|line| line.strip_prefix("$ "));
+                script.extend(commands.map(to_script_line));
             }
             _ => {}
         }
@@ -130,15 +146,22 @@ fn the_readme_leads_from_a_clone_to_a_replay_on_ones_own_database() {
     symlink(programs_dir(), shell.home().join("target/debug")).unwrap();
     type_in(shell);
 
-    let in_demo = ["--profile", "demo", "audit", "list", "--action", "replay"];
-    let in_demo = reader.demo.run(&[&in_demo[..], &["-o", "json"]].concat());
-    assert_eq!(in_demo.json()["data"][0]["done"], 3, "{in_demo:?}");
+    let overview = reader.demo.run(&["--profile", "demo", "overview"]);
+    overview.assert_stdout_contains("Nothing is urgent, but some work has only been postponed.");
 
     let replayed = reader.run(
         "psql orders -At -c \"SELECT database_role, (SELECT count(*) FROM wh_outbox)
                               FROM whizbang_operator.operations WHERE action = 'replay'\"",
     );
     assert_eq!(replayed.stdout, "oncall|1\n");
+}
+
+#[suite::test]
+fn the_readme_clears_the_demo_in_few_commands() {
+    let script = to_script("README.md");
+    let (on_demo, _) = script.split_once("unset WHIZBANG_PROFILE").unwrap();
+    let commands = on_demo.lines().filter(|line| line.starts_with("whizbang"));
+    assert!(commands.count() <= 25, "{on_demo}");
 }
 
 #[suite::test]
