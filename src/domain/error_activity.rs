@@ -327,6 +327,22 @@ impl ErrorActivity {
     }
 }
 
+#[cfg(test)]
+impl ErrorActivity {
+    const ONE_MESSAGE: MessageCount = MessageCount {
+        count: 1,
+        is_minimum: false,
+    };
+    pub const OCCURRING: Self = Self::Occurring {
+        failed: Self::ONE_MESSAGE,
+    };
+    pub const PASSED: Self = Self::Passed(LaterRuns {
+        count: Self::ONE_MESSAGE,
+        since_latest: Duration::ZERO,
+        table: None,
+    });
+}
+
 impl Default for ErrorActivity {
     fn default() -> Self {
         Self::Unknown { quiet_for: None }

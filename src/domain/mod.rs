@@ -1,5 +1,6 @@
 //! Rules without input or output: no database, no files, no terminal, no clock.
 
+pub mod advice;
 pub mod alert;
 pub mod approval;
 pub mod attempt_limit;

@@ -15,6 +15,7 @@ use crate::domain::postponement::{Postponement, PostponementKind};
 use crate::domain::saga::activity::{SagaActivity, SagaMessage, SagaMessageState};
 use crate::domain::saga::library::TICK_TYPE_SUFFIX;
 use crate::domain::saga::{Saga, SagaDefinition};
+use crate::domain::signature::signature;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
@@ -220,6 +221,7 @@ impl MessageDetails {
                     cause: judgement.map(|it| it.cause),
                     cause_basis: judgement.map_or(RuleBasis::BuiltIn, |it| it.basis),
                     error: row.error.as_deref().and_then(error_label),
+                    signature: row.error.as_deref().and_then(signature),
                     recovery_attempts: 0,
                     recovered_at: None,
                 })
@@ -243,6 +245,7 @@ impl MessageDetails {
                     cause: judgement.map(|it| it.cause),
                     cause_basis: judgement.map_or(RuleBasis::BuiltIn, |it| it.basis),
                     error: letter.error_text.as_deref().and_then(error_label),
+                    signature: letter.error_text.as_deref().and_then(signature),
                     recovery_attempts: letter.recovery_attempts,
                     recovered_at: letter.recovered_at,
                 })

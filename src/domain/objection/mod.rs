@@ -200,27 +200,9 @@ impl SuggestedFlags {
         self.0.is_empty()
     }
 
-    /// Whether there are no flags other than this one.
-    pub fn is_at_most(&self, name: &str) -> bool {
-        self.0.keys().all(|flag| *flag == name)
-    }
-
-    pub fn contains(&self, name: &str) -> bool {
-        self.0.contains_key(name)
-    }
-
     pub fn iter(&self) -> impl Iterator<Item = SuggestedFlag> {
         let flags = self.0.iter();
         flags.map(|(&name, &value)| SuggestedFlag { name, value })
-    }
-
-    /// Formats the flags for the end of a command, each with a leading space.
-    pub fn as_suffix(&self) -> String {
-        if self.is_empty() {
-            String::new()
-        } else {
-            format!(" {self}")
-        }
     }
 }
 

@@ -15,6 +15,7 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::judgement::{ErrorCause, RuleBasis};
 use crate::domain::postponement::{PostponementKind, Postponer};
+use crate::domain::signature::ErrorSignature;
 use crate::domain::status::Disposition;
 
 /// How many unfinished messages get a warning of their own.
@@ -35,6 +36,7 @@ pub struct SagaMessage {
     pub cause_basis: RuleBasis,
     /// A few words that tell its error from others.
     pub error: Option<String>,
+    pub signature: Option<ErrorSignature>,
     pub recovery_attempts: i32,
     pub recovered_at: Option<Instant>,
 }

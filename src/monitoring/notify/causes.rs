@@ -9,19 +9,22 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
-use crate::changes::verbs::replay::{ReplayPreview, preview_replays};
+use crate::changes::verbs::replay::preview_replays;
+use crate::domain::advice::{Hazard, LetterSituation, advise};
 use crate::domain::alert::{AlertCause, CauseSearch, QUIET_TIME};
 use crate::domain::cause::{CountsByValue, FailedMessages, FailureCause};
+use crate::domain::dead_letter_status::DeadLetterStatus;
+use crate::domain::error_activity::RecentErrors;
 use crate::domain::error_text::describe_earlier_loss;
 use crate::domain::judgement::{ErrorCause, ErrorClass};
 use crate::domain::redact::Redactor;
-use crate::domain::rerun::ALLOW_UNKNOWN_ORDER;
 use crate::domain::signature::normalize_error;
 use crate::error::Result;
 use crate::invocation::suggest::SuggestedCommand;
 use crate::output::format::short_type;
 use crate::session::context::Context;
 use crate::store::service::causes::{self, CauseDetail};
+use crate::store::service::recent_errors;
 use crate::store::service::streams::{self, delays};
 
 /// For how many dead letters of one error a replay is previewed.
@@ -48,7 +51,7 @@ pub(super) async fn fetch(
         CausePurpose::Post => CauseDetail::Full(context.settings.judge.or_default()),
     };
 
-    let (causes, now) = context
+    let (causes, recent, now) = context
         .store
         .read_service(&search.service, async |tx| {
             let mut causes = causes::find(tx, search.messages, detail).await?;
@@ -63,7 +66,12 @@ pub(super) async fn fetch(
                     causes.retain(|cause| cause.example.is_some());
                 }
             }
-            Ok((causes, tx.now()))
+
+            let mut recent = None;
+            if matches!(purpose, CausePurpose::Post) {
+                recent = Some(recent_errors::fetch(tx).await?);
+            }
+            Ok((causes, recent, tx.now()))
         })
         .await?;
 
@@ -71,6 +79,7 @@ pub(super) async fn fetch(
         search,
         redactor: &redactor,
         of_unknown_order: find_unknown_order(context, &search.service, &causes).await,
+        recent,
         now,
     };
     Ok(causes
@@ -94,13 +103,10 @@ async fn find_unknown_order(
 
     // The post is still of use without this.
     let previews = preview_replays(context, &examples).await;
-    let needs_decision = |preview: &ReplayPreview| {
-        let mut flags = preview.flags_in_bulk.iter().flat_map(|flags| flags.iter());
-        flags.any(|flag| flag.name == ALLOW_UNKNOWN_ORDER)
-    };
     let previews = previews.unwrap_or_default().into_iter();
     previews
-        .filter_map(|(id, preview)| needs_decision(&preview).then_some(id))
+        .filter(|(_, preview)| preview.hazards.contains(&Hazard::OrderUnknown))
+        .map(|(id, _)| id)
         .collect()
 }
 
@@ -112,6 +118,8 @@ struct CauseDescriber<'d> {
     search: &'d CauseSearch,
     redactor: &'d Redactor,
     of_unknown_order: BTreeSet<Uuid>,
+    /// It is read only for a post.
+    recent: Option<RecentErrors>,
     now: Instant,
 }
 
@@ -146,28 +154,34 @@ impl CauseDescriber<'_> {
     }
 
     fn advise(&self, cause: &FailureCause) -> String {
-        let main_cause = main_class(cause).map(|class| class.cause);
-        let mut advice = Sentences::default();
-        advice.push(match main_cause {
-            Some(ErrorCause::Transient) => "The error is transient.",
-            Some(ErrorCause::NeedsAFix) => "The code or the data needs a fix.",
-            Some(ErrorCause::CheckFirst) => "They may have taken effect.",
-            Some(ErrorCause::Rejected) => "The error looks like a rejection.",
-            Some(ErrorCause::Unknown) | None => "The cause is unknown.",
-        });
+        let main_cause = main_class(cause).map_or(ErrorCause::Unknown, |class| class.cause);
+        let error = cause.example.as_deref();
 
-        advice.extend(cause.example.as_deref().and_then(describe_earlier_loss));
+        let mut advice = Sentences::default();
+        advice.extend(match self.search.messages {
+            FailedMessages::DeadLetters { .. } => self.advise_on_letters(cause, main_cause),
+            FailedMessages::PoisonCandidates(_) => Some(main_cause.advice(error)),
+        });
+        advice.extend(error.and_then(describe_earlier_loss));
         let classes = cause.classes.most_frequent_first();
-        if classes.iter().any(|(it, _)| Some(it.cause) != main_cause) {
+        if classes.iter().any(|(class, _)| class.cause != main_cause) {
             advice.push("Some have another cause.");
         }
-        let mut examples = cause.example_letters.iter();
-        if examples.any(|id| self.of_unknown_order.contains(id)) {
-            advice.push(
-                "A person must decide, because no job replays a message if newer ones of its \
-                 stream may have run.",
-            );
-        }
         format!("{advice} See what to do:")
+    }
+
+    fn advise_on_letters(&self, letters: &FailureCause, cause: ErrorCause) -> Option<&'static str> {
+        let mut examples = letters.example_letters.iter();
+        let is_order_unknown = examples.any(|id| self.of_unknown_order.contains(id));
+        let hazard = letters.example.as_deref().and_then(Hazard::of_error);
+        let activity = self.recent.as_ref().map(|it| it.activity(letters.key.0));
+
+        let advice = advise(LetterSituation {
+            status: DeadLetterStatus::NeedsDecision,
+            cause,
+            activity: activity.unwrap_or_default(),
+            hazard: hazard.or(is_order_unknown.then_some(Hazard::OrderUnknown)),
+        });
+        Some(advice?.sentence)
     }
 }

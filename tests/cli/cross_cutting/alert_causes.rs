@@ -68,7 +68,10 @@ async fn a_new_cause_is_posted_with_the_command_that_says_what_to_do() {
         panic!("{post}");
     };
     assert_eq!([&new["new"], &old["new"]], [true, false]);
-    assert_eq!(old["advice"], "The error is transient. See what to do:");
+    assert_eq!(
+        old["advice"],
+        "The error looks transient, so a replay may succeed. See what to do:"
+    );
     assert_eq!(
         new["error"],
         "Shop.PaymentException: card declined for <quoted>"

@@ -204,7 +204,7 @@ async fn a_label_has_no_number_from_a_mixed_group_that_is_not_broken_down(db: Te
 }
 
 #[suite::test(era(S))]
-async fn a_hold_does_not_promise_to_stop_the_retries_of_another_cause(db: TestDatabase) {
+async fn the_hold_of_a_mixed_group_selects_only_what_needs_a_fix(db: TestDatabase) {
     let letter = || {
         let letter = DeadLetter::outbox_in_era_e().at("-2h");
         let letter = letter.error("Shop.LabelException: none");
@@ -217,17 +217,9 @@ async fn a_hold_does_not_promise_to_stop_the_retries_of_another_cause(db: TestDa
         db.insert(letter().reason(4).needs_decision()).await;
     }
 
-    let groups = || Whizbang::new(&db).args(["dlq", "groups"]).run();
+    let groups = Whizbang::new(&db).args(["dlq", "groups"]).run();
 
-    let mixed = groups();
-    mixed.assert_stderr_contains("--cause needs-a-fix --status undecided");
-    mixed.assert_stderr_contains(" until the fix\n");
-
-    db.execute(
-        "UPDATE wh_dead_letters SET failure_reason = 5, error_text = 'System.NullReferenceException'",
-    )
-    .await;
-    groups().assert_stderr_contains("hold 3 until the fix, and stop their retries");
+    groups.assert_stderr_contains("--cause needs-a-fix --status undecided");
 }
 
 #[suite::test(era(S))]

@@ -135,15 +135,15 @@ fn the_list_of_findings_leads_to_a_critical_one_that_the_overview_counts() {
 }
 
 #[suite::test]
-fn the_list_of_stuck_sagas_explains_the_count_of_check() {
+fn check_links_to_the_stuck_sagas_that_it_counts() {
     let demo = start();
 
-    let list = text_of(&run(&demo, "saga stuck"));
-    let number = |pattern| numbers(&list, pattern)[0];
-    let configured = number("# sagas are stuck") - number("leaves out # saga built");
-
     let check = text_of(&run(&demo, "check stuck-sagas"));
-    assert_eq!(numbers(&check, "# sagas are stuck"), [configured]);
+    assert!(check.contains("saga stuck --source configured"), "{check}");
+
+    let list = text_of(&run(&demo, "saga stuck --source configured"));
+    let pattern = "# sagas are stuck";
+    assert_eq!(numbers(&check, pattern), numbers(&list, pattern));
 }
 
 #[suite::test]

@@ -88,7 +88,7 @@ async fn other_screens_suggest_a_replay_only_if_dlq_show_does() {
         db.insert(Row::outbox().failed(TIMEOUT).attempts(3).scheduled_in("4m"))
             .await;
     }
-    run(&db, &format!("dlq show {letter}")).assert_stdout_contains("Don't replay it yet");
+    run(&db, &format!("dlq show {letter}")).assert_stdout_contains("Don't replay yet");
     assert_no_replay();
 
     db.execute("DELETE FROM wh_outbox").await;
@@ -168,7 +168,16 @@ async fn advice_against_a_replay_names_no_override(db: TestDatabase) {
         .insert(letter.error("JsonException: order SO-77 is unreadable"))
         .await;
 
+    for line in [&format!("dlq show {id}"), "dlq groups"] {
+        let screen = run(&db, line);
+        assert!(
+            screen.next_steps()[0].starts_with("dlq hold"),
+            "{screen:#?}"
+        );
+        assert!(!suggests_replay(&screen), "{screen:#?}");
+    }
+
     let screen = run(&db, &format!("dlq show {id}")).stdout;
-    assert!(screen.contains("Don't replay it yet"), "{screen}");
+    assert!(screen.contains("Don't replay yet"), "{screen}");
     assert!(!screen.contains("--allow"), "{screen}");
 }

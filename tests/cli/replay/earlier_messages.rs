@@ -208,7 +208,7 @@ async fn show_says_that_the_replay_of_a_held_stream_includes_the_holds(db: TestD
 
     let show = Whizbang::new(&db).args(["dlq", "show", &second]).run();
     show.assert_stderr_contains("--status on-hold --status undecided");
-    show.assert_stderr_contains("replay its stream, including what is on hold");
+    show.assert_stderr_contains("preview its stream, including what is on hold");
 }
 
 #[suite::test(any_era)]

@@ -114,6 +114,11 @@ async fn the_prompt_says_who_knows_and_is_not_suggested_again(db: TestDatabase) 
     let groups = Whizbang::new(&db).args(["dlq", "groups"]).run();
     assert!(!groups.stderr.contains("whizbang replay"), "{groups:#?}");
     screens.add_stderr(&groups);
+
+    // Nobody has decided about a later failure with the same error.
+    db.insert(timeout("SendReceipt")).await;
+    let groups = Whizbang::new(&db).args(["dlq", "groups"]).run();
+    assert!(groups.next_steps()[0].starts_with("replay"), "{groups:#?}");
 }
 
 #[suite::test(any_era(C, EPlus))]

@@ -1,6 +1,6 @@
 //! Previews what a replay would do, for read-only commands. It uses the replay's own plan.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use uuid::Uuid;
@@ -10,12 +10,12 @@ use super::plan::ReplayItem;
 use super::verb::ReplayVerb;
 use crate::base::sentences::Sentences;
 use crate::changes::engine::guards;
-use crate::changes::{ConfiguredGuards, ItemBatch, Verb};
+use crate::changes::{ConfiguredGuards, ItemBatch};
+use crate::domain::advice::Hazard;
 use crate::domain::change::PlannedItem;
 use crate::domain::effect;
 use crate::domain::objection::SuggestedFlags;
 use crate::domain::objection::{Objection, ObjectionCode};
-use crate::domain::rerun::LikelyLoss;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -26,70 +26,51 @@ const STATEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The previewed result of replaying a dead letter without override flags.
 #[derive(Clone, Debug)]
 pub struct ReplayPreview {
-    pub likely_loss: Option<LikelyLoss>,
+    pub hazards: BTreeSet<Hazard>,
     pub is_replayable: bool,
     /// The effect, or the reasons for the refusal, as whole sentences.
     pub explanation: String,
-    /// The same for several dead letters. It is empty if the dead letter can be replayed.
-    pub about_many: String,
     /// Whether the dead letter has to wait for an earlier one of its stream.
     pub follows_dead_letter: bool,
     /// The flags that a replay needs, or `None` if no flag helps.
-    pub flags: Option<SuggestedFlags>,
-    /// The same, if the earlier dead letters of its stream are replayed too.
-    pub flags_in_bulk: Option<SuggestedFlags>,
-    /// Whether the message is in its queue already, whatever the dead letter's status says.
-    pub is_back_in_queue: bool,
-    /// Whether the message was requeued before, and has left its queue without failing.
-    pub has_probably_run: bool,
-    /// Whether it belongs to another service.
-    pub is_foreign: bool,
+    flags: Option<SuggestedFlags>,
     /// Whether a retry by the service would fail for the same reason that a replay is refused.
     pub is_futile: bool,
-    /// Whether a replay would only ask the service for a recovery that is already due.
-    pub is_redundant: bool,
     /// Whether an edited copy has replaced it, so that a replay would send the uncorrected body.
     was_edited: bool,
 }
 
 impl ReplayPreview {
-    fn new(item: &PlannedItem<ReplayItem>, is_due: bool) -> Self {
-        let is_handover = item
-            .facts
-            .as_ref()
-            .is_some_and(|replay| replay.message.is_delegated_to_service);
-
+    fn new(item: &PlannedItem<ReplayItem>) -> Self {
         // Judge each dead letter as if it were replayed alone, even if another one in the batch has
         // the same message.
+        let applies_alone = |objection: &&Objection| objection.code != ObjectionCode::Twice;
         let mut decisive = item.decisive_objections(&[]);
-        decisive.retain(|objection| objection.code != ObjectionCode::Twice);
+        decisive.retain(applies_alone);
 
         let reasons = decisive.iter().flat_map(|known| known.about_one.iter());
         let explanation = match decisive[..] {
             [] => effect::describe_one(&item.effects),
             _ => reasons.collect(),
         };
-        let about_many: Sentences = decisive.iter().map(|known| known.about_many).collect();
         let flag = |known: &&Objection| known.suggested_flag.or(known.flag.map(Into::into));
-        let lasting = decisive.iter().filter(|known| known.lapses_with.is_none());
+        let objections = item.remaining_objections(&[]).filter(applies_alone);
 
         Self {
+            hazards: objections.map(Hazard::of_objection).collect(),
             is_replayable: decisive.is_empty(),
             explanation: explanation.to_string(),
-            about_many: about_many.to_string(),
             follows_dead_letter: decisive.iter().any(|known| known.lapses_with.is_some()),
             flags: decisive.iter().map(flag).collect(),
-            flags_in_bulk: lasting.map(flag).collect(),
-            is_back_in_queue: item.has_objection(ObjectionCode::AlreadyBack),
-            has_probably_run: item.has_objection(ObjectionCode::RanSince)
-                || item.has_objection(ObjectionCode::AlreadyHandled),
-            is_foreign: item.has_objection(ObjectionCode::Foreign),
             is_futile: item.has_objection(ObjectionCode::BodyMissing)
                 || item.has_objection(ObjectionCode::StreamMixed),
-            likely_loss: (item.facts.as_ref()).and_then(|it| it.message.evidence.likely_loss),
-            is_redundant: is_handover && is_due,
             was_edited: item.has_objection(ObjectionCode::Edited),
         }
+    }
+
+    /// Whether a prompt could allow the replay, by asking about order.
+    pub fn is_only_order_unknown(&self) -> bool {
+        self.hazards.iter().eq([&Hazard::OrderUnknown])
     }
 
     /// Describes the preview in whole sentences.
@@ -139,12 +120,9 @@ pub async fn preview_replays(
             let batch = ItemBatch::from_ids(&dead_letter_ids);
             let planned = guards::plan(tx, &verb, batch, Some(&guards)).await?;
 
-            let to_preview = |item: &PlannedItem<ReplayItem>| {
-                let due_at = verb.happens_anyway_at(item);
-                let is_due = due_at.is_some_and(|at| at <= tx.now());
-                (item.requested_id, ReplayPreview::new(item, is_due))
-            };
-            Ok(Vec::from_iter(planned.iter().map(to_preview)))
+            let previews = planned.iter();
+            let previews = previews.map(|item| (item.requested_id, ReplayPreview::new(item)));
+            Ok(Vec::from_iter(previews))
         };
 
         match context.store.read_service(service, plan_replay).await {

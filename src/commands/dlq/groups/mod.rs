@@ -1,6 +1,5 @@
 //! `whizbang dlq groups`: groups dead letters by error signature.
 
-mod choice;
 pub mod fleet;
 mod kind;
 mod suggestions;

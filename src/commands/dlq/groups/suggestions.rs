@@ -1,24 +1,14 @@
-//! Suggests next steps after `dlq groups`: first the replay of everything that is safe, and then
-//! what to do with the largest group that remains. Once nothing is safe, it suggests one hold for
-//! all that the headline counts. It suggests no replay while an error occurs, or of a group that
-//! isn't shown.
-
-use std::collections::BTreeMap;
-
-use uuid::Uuid;
+//! Turns the advice about the groups into commands: first the replay of all transient failures for
+//! which it is recommended, and then the steps for the largest group that remains. No command
+//! selects a group that isn't shown, except for the hold of all that the headline counts.
 
 use super::ErrorLine;
-use super::choice::{
-    Head, LastingGroup, Outlook, ReplayReason, ReplaySituation, ReplayStep, Situation, StepKind,
-    choose_replay, choose_steps,
-};
 use crate::base::ids::IdSpace;
 use crate::changes::consent::requirements::MAX_UNATTENDED_ITEMS;
 use crate::changes::engine::bulk::pace::{MAX_REPLAY_WITHOUT_CANARY, SUGGESTED_CANARY};
-use crate::changes::verbs::replay::{ReplayPreview, preview_replays};
+use crate::domain::advice::{Hazard, LetterAction, LetterAdvice, LetterSituation, advise};
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::judgement::ErrorCause;
-use crate::domain::objection::SuggestedFlags;
-use crate::domain::rerun::{ALLOW_UNKNOWN_ORDER, MAX_INCARNATIONS};
 use crate::domain::status_filter::StatusFilter;
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
@@ -27,52 +17,32 @@ use crate::output::format::{InService, NextStep};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::declined;
-use crate::store::service::dead_letters::groups::{MAX_NEWEST_IDS, SignatureGroup};
+use crate::store::service::dead_letters::groups::SignatureGroup;
 
 type Step = (SuggestedCommand, String);
-type Replayable<'a> = (&'a ReplayPreview, &'a SuggestedFlags);
-type Group<'a> = (&'a ErrorLine, &'a SignatureGroup);
 
 /// The canary for an unknown error. Each of its messages may use up all of its attempts again.
-const TRIAL_SIZE: u64 = 5;
+const TRIAL_SIZE: i64 = 5;
 
-/// The dead letters of some groups that one command would replay.
-struct ReplayCandidates<'a> {
-    reason: ReplayReason,
-    groups: Vec<&'a SignatureGroup>,
-    selection: SuggestedFilter,
+/// The members of a group that have one cause, with the advice about them.
+struct GroupPart<'a> {
+    line: &'a ErrorLine,
+    group: &'a SignatureGroup,
+    cause: ErrorCause,
     count: i64,
+    advice: LetterAdvice,
 }
 
-/// What to suggest about some candidates for a replay.
-#[derive(Default)]
-struct ReplayAdvice {
-    step: Option<Step>,
-    /// Whether a preview has shown that none of them can be replayed in order.
-    is_exhausted: bool,
-}
-
-impl ReplayAdvice {
-    fn exhausted(command: SuggestedCommand, purpose: impl Into<String>) -> Self {
-        Self {
-            step: Some((command, purpose.into())),
-            is_exhausted: true,
-        }
-    }
-
-    fn outlook(&self) -> Outlook {
-        match self.step {
-            None => Outlook::Nothing,
-            Some(_) if self.is_exhausted => Outlook::Exhausted,
-            Some(_) => Outlook::Promising,
-        }
+impl GroupPart<'_> {
+    fn is_whole_group(&self) -> bool {
+        self.count == self.group.count
     }
 }
 
 /// Suggests steps for the groups of the first service that has any.
 pub(super) struct GroupAdvisor<'a> {
     service: String,
-    groups: Vec<Group<'a>>,
+    groups: Vec<(&'a ErrorLine, &'a SignatureGroup)>,
     flags: &'a DeadLetterFilterArgs,
     table: TableExtent,
 }
@@ -82,7 +52,7 @@ pub(super) struct GroupAdvisor<'a> {
 pub(super) struct TableExtent {
     /// Whether it has every group.
     pub has_all_groups: bool,
-    /// Whether a replay matches exactly the dead letters that its groups count.
+    /// Whether its groups count exactly the undecided dead letters.
     pub is_count_exact: bool,
     /// How many dead letters its headline counts as needing a decision, if that is exact.
     pub decision_count: Option<i64>,
@@ -111,33 +81,17 @@ impl<'a> GroupAdvisor<'a> {
     }
 
     pub async fn suggest(mut self, context: &mut Context<'_>) -> Vec<NextStep> {
-        let lasting = self.groups.iter().find_map(|&(line, group)| {
-            let mut causes = group.causes().into_iter();
-            let cause = causes.find(|(cause, _)| *cause != ErrorCause::Transient)?;
-            (group.needs_decision > 0).then_some((line, group, cause))
-        });
-        let subject = lasting.map(|(line, group, _)| (line, group));
-        let Some((line, group)) = subject.or(self.groups.first().copied()) else {
-            return Vec::new();
-        };
+        // If several services share the dead letters, it is unknown which should change them.
+        let mut parts = Vec::new();
+        if let [only] = &context.store.services_listed_under(&self.service)[..] {
+            self.service.clone_from(only);
+            parts = self.advise_on_parts(context).await;
+        }
 
-        context
-            .console
-            .abbreviate(IdSpace::DeadLetters, [group.sample_id]);
-        let show = (
-            command!("dlq show {}", group.sample_id),
-            format!("look at the newest in group {}", line.selector()),
-        );
+        let samples = self.groups.iter().map(|(_, group)| group.sample_id);
+        context.console.abbreviate(IdSpace::DeadLetters, samples);
 
-        let steps = match &context.store.services_listed_under(&self.service)[..] {
-            [only] => {
-                self.service.clone_from(only);
-                self.find_steps(context, lasting, show).await
-            }
-            // If several services share the dead letters, it is unknown which should change them.
-            _ => vec![show],
-        };
-        steps
+        self.list_steps(context, &parts)
             .into_iter()
             .map(|(command, purpose)| {
                 NextStep::new(&command.for_service(self.service.as_str()), purpose)
@@ -145,223 +99,178 @@ impl<'a> GroupAdvisor<'a> {
             .collect()
     }
 
-    /// `lasting` is the largest group that needs a decision and isn't only transient.
-    async fn find_steps(
-        &self,
-        context: &mut Context<'_>,
-        lasting: Option<(&'a ErrorLine, &'a SignatureGroup, (ErrorCause, i64))>,
-        show: Step,
-    ) -> Vec<Step> {
-        let transient = match self.find_transient() {
-            Some(candidates) => self.replay(context, candidates).await,
-            None => ReplayAdvice::default(),
+    /// Advises on the groups that need a decision, the largest first.
+    async fn advise_on_parts(&self, context: &mut Context<'_>) -> Vec<GroupPart<'a>> {
+        let mut parts = Vec::new();
+        for &(line, group) in self.groups.iter().filter(|(_, it)| it.needs_decision > 0) {
+            for (cause, count) in group.causes() {
+                let mut situation = LetterSituation {
+                    status: DeadLetterStatus::NeedsDecision,
+                    cause,
+                    activity: line.activity(),
+                    hazard: group.error.as_deref().and_then(Hazard::of_error),
+                };
+                if advise(situation).is_some_and(|advice| advice.recommends_replay())
+                    && self.was_declined(context, group).await
+                {
+                    situation.hazard = Some(Hazard::OrderUnknown);
+                }
+
+                parts.extend(advise(situation).map(|advice| GroupPart {
+                    line,
+                    group,
+                    cause,
+                    count,
+                    advice,
+                }));
+            }
+        }
+        parts
+    }
+
+    /// Whether a replay would only ask about order again, after someone has already said no.
+    async fn was_declined(&self, context: &mut Context<'_>, group: &SignatureGroup) -> bool {
+        // Without the audit log, the suggestions are those for a first look.
+        let read = async |tx: &mut ReadTx<'_>| {
+            Ok(tx.capabilities().operations_readable
+                && declined::were_all_declined(tx, group.newest_ids.clone()).await?)
         };
-        let mut undecided = self.groups.iter().filter(|(_, it)| it.needs_decision > 0);
-        let mut situation = Situation {
-            transient: transient.outlook(),
-            lasting: None,
-            undecided_count: undecided.clone().count(),
-            is_outage: undecided
-                .any(|(line, it)| count_transient(it) > 0 && line.activity().calls_for_waiting()),
+        let result = context.store.read_service(&self.service, read).await;
+        result.unwrap_or_default()
+    }
+
+    fn list_steps(&self, context: &Context<'_>, parts: &[GroupPart<'_>]) -> Vec<Step> {
+        let (transient, others): (Vec<_>, Vec<_>) = parts.iter().partition(|part| {
+            part.cause == ErrorCause::Transient && part.advice.recommends_replay()
+        });
+        // A group that can only wait has no step that would make the list shorter.
+        let subject = others
+            .iter()
+            .min_by_key(|part| (!part.advice.recommends_replay(), !part.advice.allows_hold()));
+        let Some(subject) = subject.or(transient.first()) else {
+            return Vec::from_iter(self.groups.first().map(|(line, it)| show(line, it)));
         };
 
-        let mut other = ReplayAdvice::default();
-        if let Some((line, group, cause)) = lasting {
-            let reason = self.find_reason(context, (line, group), cause.0).await;
-            if let Some(reason) = reason {
-                let candidates = self.select(reason, (line, group), cause);
-                other = self.replay(context, candidates).await;
-            }
-            situation.lasting = Some(LastingGroup {
-                cause: cause.0,
-                is_occurring: line.activity().calls_for_waiting(),
-                reason,
-                outlook: other.outlook(),
+        let mut steps = Vec::from_iter(self.replay_transient(context, &transient));
+        let is_hold_for_all = parts.len() > 1
+            && parts
+                .iter()
+                .all(|part| part.advice.allows_hold() && !part.advice.recommends_replay());
+        for &action in &subject.advice.actions {
+            steps.extend(match action {
+                LetterAction::Replay if subject.cause == ErrorCause::Transient => None,
+                LetterAction::Hold { .. } if is_hold_for_all => self.hold_all(context),
+                action => self.to_step(context, subject, action),
             });
         }
-
-        let to_step = |kind| match kind {
-            StepKind::Transient => transient.step.clone(),
-            StepKind::Lasting => other.step.clone(),
-            StepKind::Decide => {
-                lasting.map(|(line, group, cause)| self.decide(context, line, group, cause))
-            }
-            StepKind::HoldAll => self.hold_all(context),
-            StepKind::Show => Some(show.clone()),
-        };
-        choose_steps(situation)
-            .into_iter()
-            .filter_map(to_step)
-            .collect()
+        steps.push(show(subject.line, subject.group));
+        steps
     }
 
-    /// Finds a reason to replay a group whose cause isn't transient.
-    async fn find_reason(
+    fn to_step(
         &self,
-        context: &mut Context<'_>,
-        (line, group): Group<'_>,
-        cause: ErrorCause,
-    ) -> Option<ReplayReason> {
-        let activity = line.activity();
-        if activity.favors_replay(cause) {
-            Some(ReplayReason::HasPassed)
-        } else if cause == ErrorCause::Unknown && !activity.calls_for_waiting() {
-            let newest = self.preview(context, [group.sample_id].into_iter()).await;
-            (!newest.as_ref().is_some_and(has_failed_again)).then_some(ReplayReason::Trial)
+        context: &Context<'_>,
+        part: &GroupPart<'_>,
+        action: LetterAction,
+    ) -> Option<Step> {
+        let selection = self.select(&[part]);
+        let limit = max_items(context, part.count);
+        // A label has a number only if the table has it too.
+        let is_counted = part.is_whole_group() && part.group.needs_decision == part.count;
+        let letters = if is_counted {
+            part.count.to_string()
         } else {
-            None
-        }
-    }
-
-    /// Finds the transient failures, apart from those whose error still occurs.
-    fn find_transient(&self) -> Option<ReplayCandidates<'a>> {
-        let (failing, transient): (Vec<Group<'_>>, Vec<Group<'_>>) = self
-            .groups
-            .iter()
-            .filter(|(_, group)| group.is_open && count_transient(group) > 0)
-            .partition(|(line, _)| line.activity().calls_for_waiting());
-        // Somebody has decided about those on hold, and the service retries the others.
-        if transient.iter().all(|(_, group)| group.needs_decision == 0) {
-            return None;
-        }
-
-        let selection = match transient[..] {
-            [(line, group)] if count_transient(group) == group.count => self.select_group(line),
-            _ => self.select_transient(&transient, !failing.is_empty()),
+            "those".to_owned()
         };
-        let reason = if failing.is_empty() {
-            ReplayReason::Transient
-        } else {
-            ReplayReason::NotFailing
-        };
-        let groups = Vec::from_iter(transient.iter().map(|(_, group)| *group));
-        Some(ReplayCandidates {
-            reason,
-            count: groups.iter().copied().map(count_transient).sum(),
-            groups,
-            selection,
+        let to_decide = selection
+            .clone()
+            .with(FilterFlag::Status, [StatusFilter::NEEDS_DECISION]);
+
+        Some(match action {
+            LetterAction::Replay | LetterAction::Try if self.would_end_holds(&[part]) => {
+                return None;
+            }
+            LetterAction::Try if part.count > 1 => {
+                let size = TRIAL_SIZE.min(part.count / 2);
+                let replay = command!("replay{selection}{limit} --canary {size}");
+                (replay, "try a few first, then the rest".to_owned())
+            }
+            LetterAction::Try => (command!("replay{selection}"), "try it again".to_owned()),
+            LetterAction::Replay => (
+                replay(context, &selection, part.count),
+                "replay those whose error has passed".to_owned(),
+            ),
+            LetterAction::DecideOnOrder => (
+                command!("dlq histogram{to_decide} --by type"),
+                "list their types, to ask the receiving teams".to_owned(),
+            ),
+            // Another attempt by the service would fail too, so the hold prevents it.
+            LetterAction::Hold { until }
+                if part.cause == ErrorCause::NeedsAFix
+                    && part.group.needs_decision < part.group.count
+                    && self.table.is_count_exact =>
+            {
+                let undecided = selection.with(FilterFlag::Status, [StatusFilter::Undecided]);
+                (
+                    command!("dlq hold{undecided}{limit}"),
+                    format!("hold those until {until}, with any that would be retried"),
+                )
+            }
+            LetterAction::Hold { until } => (
+                command!("dlq hold{to_decide}{limit}"),
+                format!("hold {letters} until {until}"),
+            ),
+            LetterAction::GiveUp { condition } => (
+                command!("dlq give-up{to_decide}{limit}"),
+                format!("give up {letters} if {condition}"),
+            ),
+            LetterAction::Inspect => show(part.line, part.group),
         })
     }
 
-    /// Selects the transient members of these groups. The cause alone does that, unless other
-    /// groups, shown or not, may have it too.
-    fn select_transient(&self, groups: &[Group<'_>], has_others: bool) -> SuggestedFilter {
-        let filter = self.flags.to_suggestion();
-        if self.table.has_all_groups && !has_others {
-            return filter.led_by(FilterFlag::Cause, [ErrorCause::Transient]);
+    /// Its label has no number, because the checks of order may skip some of the dead letters.
+    fn replay_transient(&self, context: &Context<'_>, parts: &[&GroupPart<'_>]) -> Option<Step> {
+        if parts.is_empty() || self.would_end_holds(parts) {
+            return None;
         }
 
-        let names = groups.iter().map(|(line, _)| line.selector());
-        let filter = filter.led_by(FilterFlag::Group, names);
-        let is_mixed = |(_, group): &Group<'_>| count_transient(group) < group.count;
-        if groups.iter().any(is_mixed) || filter.has(FilterFlag::Cause) {
-            return filter.with(FilterFlag::Cause, [ErrorCause::Transient]);
-        }
-        filter
-    }
-
-    /// Selects the members of one group that have this cause.
-    fn select(
-        &self,
-        reason: ReplayReason,
-        (line, group): Group<'a>,
-        (cause, count): (ErrorCause, i64),
-    ) -> ReplayCandidates<'a> {
-        let mut selection = self.select_group(line);
-        if count < group.count {
-            selection = selection.with(FilterFlag::Cause, [cause]);
-        }
-        ReplayCandidates {
-            reason,
-            groups: vec![group],
-            selection,
-            count,
-        }
-    }
-
-    /// Suggests replaying the candidates or, if none of them is safe, finding out why.
-    async fn replay(
-        &self,
-        context: &mut Context<'_>,
-        candidates: ReplayCandidates<'_>,
-    ) -> ReplayAdvice {
-        let ReplayCandidates {
-            reason,
-            groups,
-            selection,
-            count,
-        } = candidates;
-        // With such a status, the replay would also end the holds of colleagues.
-        if self.flags.statuses().contains(&StatusFilter::ON_HOLD)
-            && groups.iter().any(|it| it.needs_decision < it.count)
-        {
-            return ReplayAdvice::default();
-        }
-
-        let ids = groups.iter().flat_map(|group| &group.newest_ids).copied();
-        let Some(previews) = self.preview(context, ids.take(MAX_NEWEST_IDS)).await else {
-            return ReplayAdvice::default();
-        };
-        let member_count: i64 = groups.iter().map(|group| group.count).sum();
-
-        let limits = self.limits(context, reason, count);
-        // A prompt asks about the messages whose order is unknown.
-        let asked = context
-            .console
-            .is_interactive()
-            .then_some(ALLOW_UNKNOWN_ORDER);
-        let safe = needing_at_most(&previews, asked.as_slice());
-        let at_risk = needing_at_most(&previews, reason.acceptable_flags());
-        let situation = ReplaySituation {
-            reason,
-            best_head: find_best_head(&safe, &at_risk),
-            is_sample: member_count.unsigned_abs() > MAX_NEWEST_IDS as u64,
-            was_declined: was_declined(context, &self.service, &previews).await,
+        let with_cause = self.groups.iter().filter(|(_, group)| {
+            let mut classes = group.classes.keys();
+            classes.any(|class| class.cause == ErrorCause::Transient)
+        });
+        let are_all = with_cause.count() == parts.len();
+        let selection = if are_all && self.table.has_all_groups && parts.len() > 1 {
+            let filter = self.flags.to_suggestion();
+            filter.led_by(FilterFlag::Cause, [ErrorCause::Transient])
+        } else {
+            self.select(parts)
         };
 
-        match choose_replay(situation) {
-            ReplayStep::ListTypes => {
-                let flags = match self.flags.statuses() {
-                    [] => selection.with(FilterFlag::Status, [StatusFilter::NEEDS_DECISION]),
-                    _ => selection,
-                };
-                let histogram = command!("dlq histogram{flags} --by type");
-                ReplayAdvice::exhausted(histogram, "list their types, to ask the receiving teams")
-            }
-            ReplayStep::AcceptRisks => {
-                let overrides = all_flags(&at_risk).as_suffix();
-                let purpose = format!("{}, unless their order matters", reason.purpose(false));
-                ReplayAdvice::exhausted(command!("replay{selection}{overrides}{limits}"), purpose)
-            }
-            ReplayStep::ExplainSkips => {
-                let preview = command!("replay{selection} --dry-run");
-                ReplayAdvice::exhausted(preview, "see why a replay would skip them")
-            }
-            ReplayStep::AskAboutOrder => {
-                let replay = command!("replay{selection}{limits}");
-                ReplayAdvice::exhausted(replay, "see which types may arrive late, and decide")
-            }
-            ReplayStep::Replay => {
-                let purpose = reason.purpose(count == 1 && self.table.is_count_exact);
-                ReplayAdvice {
-                    step: Some((command!("replay{selection}{limits}"), purpose.to_owned())),
-                    is_exhausted: false,
-                }
-            }
-        }
+        let purpose = if are_all {
+            "replay the transient ones"
+        } else {
+            "replay the transient ones that are ready"
+        };
+        let count = parts.iter().map(|part| part.count).sum();
+        Some((replay(context, &selection, count), purpose.to_owned()))
     }
 
-    /// The guide's advice for whatever can't be replayed in order. Returns `None` if the filter's
-    /// status may hide some of the dead letters that need a decision.
+    /// Whether a replay with the typed filter could end the holds of colleagues.
+    fn would_end_holds(&self, parts: &[&GroupPart<'_>]) -> bool {
+        let mut groups = parts.iter().map(|part| part.group);
+        self.flags.statuses().contains(&StatusFilter::ON_HOLD)
+            && groups.any(|group| group.needs_decision < group.count)
+    }
+
+    /// Returns `None` if the filter's status may hide some of the dead letters that need a decision.
     fn hold_all(&self, context: &Context<'_>) -> Option<Step> {
         let statuses = self.flags.statuses();
         if !statuses.is_empty() && !statuses.iter().any(|status| status.means_undecided()) {
             return None;
         }
-        let letters = match self.table.decision_count {
-            Some(1) => "it".to_owned(),
-            Some(count) => format!("all {count}"),
-            None => "all that need a decision".to_owned(),
+        let (letters, limit) = match self.table.decision_count {
+            Some(count) => (format!("all {count}"), max_items(context, count)),
+            None => ("all that need a decision".to_owned(), String::new()),
         };
 
         let flags = self
@@ -369,104 +278,36 @@ impl<'a> GroupAdvisor<'a> {
             .to_suggestion()
             .with(FilterFlag::Status, [StatusFilter::NEEDS_DECISION]);
         let purpose = format!("hold {letters} until you know more");
-        let limit = self.table.decision_count.map(|it| max_items(context, it));
-        let limit = limit.unwrap_or_default();
         Some((command!("dlq hold{flags}{limit}"), purpose))
     }
 
-    /// The canary of a trial, and the flags without which the replay would be refused.
-    fn limits(&self, context: &Context<'_>, reason: ReplayReason, listed_count: i64) -> String {
-        let count = listed_count.unsigned_abs();
-        let mut flags = max_items(context, listed_count);
-        if reason == ReplayReason::Trial && listed_count > 1 {
-            let size = TRIAL_SIZE.min(listed_count.unsigned_abs() / 2);
-            flags += &format!(" --canary {size}");
-        } else if context.settings.is_production() && count > MAX_REPLAY_WITHOUT_CANARY {
-            flags += &format!(" --canary {SUGGESTED_CANARY}");
-        }
-        flags
-    }
+    /// Selects parts that have the same cause.
+    fn select(&self, parts: &[&GroupPart<'_>]) -> SuggestedFilter {
+        let names = parts.iter().map(|part| part.line.selector());
+        let filter = self.flags.to_suggestion().led_by(FilterFlag::Group, names);
 
-    /// Returns `None` if a replay can't be previewed, because then it probably can't be made.
-    async fn preview(
-        &self,
-        context: &mut Context<'_>,
-        ids: impl Iterator<Item = Uuid>,
-    ) -> Option<BTreeMap<Uuid, ReplayPreview>> {
-        let letters: Vec<_> = ids.map(|id| (self.service.clone(), id)).collect();
-        let previews = preview_replays(context, &letters).await;
-        previews.ok().filter(|previews| !previews.is_empty())
-    }
-
-    /// The command that holds or gives up the members of a group that have a lasting cause.
-    fn decide(
-        &self,
-        context: &Context<'_>,
-        line: &ErrorLine,
-        group: &SignatureGroup,
-        (cause, count): (ErrorCause, i64),
-    ) -> Step {
-        let mut selection = self.select_group(line);
         // Giving up all of a mixed group could lose messages that a replay would deliver.
-        if count < group.count || selection.has(FilterFlag::Cause) {
-            selection = selection.with(FilterFlag::Cause, [cause]);
+        if parts.iter().any(|part| !part.is_whole_group()) || filter.has(FilterFlag::Cause) {
+            return filter.with(FilterFlag::Cause, parts.first().map(|part| part.cause));
         }
-        // Another attempt by the service would fail too, so a hold until the fix prevents it.
-        let is_retried = group.needs_decision < group.count && self.table.is_count_exact;
-        let status = if cause == ErrorCause::NeedsAFix && is_retried {
-            StatusFilter::Undecided
-        } else {
-            StatusFilter::NEEDS_DECISION
-        };
-        let selection = selection.with(FilterFlag::Status, [status]);
-
-        let is_counted = status == StatusFilter::Undecided && self.shows_count(group);
-        let is_whole = is_counted || group.needs_decision == group.count;
-        let letters = if is_whole && self.shows_causes(group) {
-            count.to_string()
-        } else {
-            "those".to_owned()
-        };
-        let limit = max_items(context, count);
-        let hold = command!("dlq hold{selection}{limit}");
-        match cause {
-            ErrorCause::Rejected => (
-                command!("dlq give-up{selection}{limit}"),
-                format!("give up {letters} if the rejection is final"),
-            ),
-            // In a mixed group, the retries may be those of the other members.
-            ErrorCause::NeedsAFix if is_retried && count == group.count => (
-                hold,
-                format!("hold {letters} until the fix, and stop their retries"),
-            ),
-            ErrorCause::NeedsAFix => (hold, format!("hold {letters} until the fix")),
-            _ => (hold, format!("hold {letters} while you find out")),
-        }
+        filter
     }
+}
 
-    /// Whether the table has the exact number of dead letters that `--group` selects. A narrow one
-    /// counts only those that need a decision.
-    fn shows_count(&self, group: &SignatureGroup) -> bool {
-        let shows_totals = self
-            .groups
-            .iter()
-            .all(|(line, _)| line.style.shows_totals());
-        self.table.is_count_exact && (shows_totals || group.needs_decision == group.count)
-    }
+fn show(line: &ErrorLine, group: &SignatureGroup) -> Step {
+    (
+        command!("dlq show {}", group.sample_id),
+        format!("look at the newest in group {}", line.selector()),
+    )
+}
 
-    /// Whether the screen says how many of a group have each cause. Its warning about mixed groups
-    /// does that only for the first.
-    fn shows_causes(&self, group: &SignatureGroup) -> bool {
-        let is_mixed = |group: &SignatureGroup| group.causes().len() > 1;
-        let first_mixed = self.groups.iter().find(|(_, it)| is_mixed(it));
-        !is_mixed(group) || first_mixed.is_some_and(|(_, first)| first.sample_id == group.sample_id)
+/// A replay with the flags without which it would be refused.
+fn replay(context: &Context<'_>, selection: &SuggestedFilter, count: i64) -> SuggestedCommand {
+    let limit = max_items(context, count);
+    if context.settings.is_production() && count.unsigned_abs() > MAX_REPLAY_WITHOUT_CANARY {
+        return command!("replay{selection}{limit} --canary {SUGGESTED_CANARY}");
     }
-
-    fn select_group(&self, line: &ErrorLine) -> SuggestedFilter {
-        self.flags
-            .to_suggestion()
-            .led_by(FilterFlag::Group, [line.selector()])
-    }
+    command!("replay{selection}{limit}")
 }
 
 /// The flag without which a script's change of that many dead letters would be refused.
@@ -475,74 +316,4 @@ fn max_items(context: &Context<'_>, count: i64) -> String {
         return String::new();
     }
     format!(" --max-items {count}")
-}
-
-/// Whether a replay would only ask about order again, after someone has already said no.
-async fn was_declined(
-    context: &mut Context<'_>,
-    service: &str,
-    previews: &BTreeMap<Uuid, ReplayPreview>,
-) -> bool {
-    let needs_no_answer = |preview: &ReplayPreview| {
-        let flags = preview.flags_in_bulk.as_ref();
-        !preview.follows_dead_letter
-            && !preview.is_redundant
-            && flags.is_some_and(|flags| flags.is_at_most(MAX_INCARNATIONS))
-    };
-    if previews.values().any(needs_no_answer) {
-        return false;
-    }
-
-    // Without the audit log, the suggestions are those for a first look.
-    let read = async |tx: &mut ReadTx<'_>| {
-        Ok(tx.capabilities().operations_readable
-            && declined::was_any_declined(tx, previews.keys().copied().collect()).await?)
-    };
-    let result = context.store.read_service(service, read).await;
-    result.unwrap_or_default()
-}
-
-/// The dead letters that a replay would run if it had these overrides, with the flags they need.
-fn needing_at_most<'o>(
-    previews: &'o BTreeMap<Uuid, ReplayPreview>,
-    overrides: &[&str],
-) -> Vec<Replayable<'o>> {
-    let is_allowed =
-        |flags: &SuggestedFlags| flags.iter().all(|flag| overrides.contains(&flag.name));
-    previews
-        .values()
-        .filter_map(|preview| Some((preview, preview.flags_in_bulk.as_ref()?)))
-        .filter(|(preview, flags)| !preview.is_redundant && is_allowed(flags))
-        .collect()
-}
-
-fn find_best_head(safe: &[Replayable<'_>], at_risk: &[Replayable<'_>]) -> Option<Head> {
-    let is_head = |(preview, _): &Replayable<'_>| !preview.follows_dead_letter;
-    if safe.iter().any(|it| is_head(it) && it.1.is_empty()) {
-        Some(Head::Ready)
-    } else if safe.iter().any(is_head) {
-        Some(Head::NeedsAnswer)
-    } else {
-        at_risk.iter().any(is_head).then_some(Head::AtRisk)
-    }
-}
-
-/// Whether a message has been requeued and has failed again, which answers what a trial would ask.
-fn has_failed_again(previews: &BTreeMap<Uuid, ReplayPreview>) -> bool {
-    let flags = previews
-        .values()
-        .filter_map(|preview| preview.flags_in_bulk.as_ref());
-    flags
-        .flat_map(SuggestedFlags::iter)
-        .any(|flag| flag.name == MAX_INCARNATIONS)
-}
-
-fn all_flags(letters: &[Replayable<'_>]) -> SuggestedFlags {
-    letters.iter().flat_map(|(_, flags)| flags.iter()).collect()
-}
-
-fn count_transient(group: &SignatureGroup) -> i64 {
-    let classes = group.classes.iter();
-    let transient = classes.filter(|(class, _)| class.cause == ErrorCause::Transient);
-    transient.map(|(_, count)| count).sum()
 }

@@ -75,10 +75,6 @@ impl TableStyle {
         }
     }
 
-    pub fn shows_totals(self) -> bool {
-        self.counts != ShownCounts::ToDecide
-    }
-
     pub fn is_compact(self) -> bool {
         self.failing_mark.is_some()
     }
@@ -106,7 +102,7 @@ pub(super) const NOW: Column = Column::titled("Now").medium_priority();
 pub(super) const TABLE: &[Field<InService<ErrorLine>>] = &[
     GROUP.with_cell(|line| Cell::from(line.selector().to_string()).toned(Tone::Muted)),
     COUNT.with_cell(|line| {
-        let is_shown = line.style.shows_totals();
+        let is_shown = line.style.counts != ShownCounts::ToDecide;
         is_shown.then(|| line.count()).into()
     }),
     TO_DECIDE.with_cell(|line| {

@@ -1,6 +1,5 @@
 //! `whizbang dlq show`: shows dead letters in full, with the other failures of the same messages.
 
-mod advice;
 mod kind;
 mod read;
 mod screen;
@@ -12,11 +11,11 @@ use std::sync::Arc;
 use clap::Args;
 use uuid::Uuid;
 
-use self::advice::ReplayAdvice;
 pub use self::kind::KIND;
 use self::read::{ServiceDeadLetters, read_dead_letters};
 use crate::base::ids::IdSpace;
 use crate::changes::verbs::replay::{ReplayPreview, preview_replays};
+use crate::domain::advice::{Hazard, LetterAdvice, LetterSituation, advise};
 use crate::domain::campaign::HeldCohort;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::dead_letter_status::DeadLetterStatus;
@@ -24,24 +23,23 @@ use crate::domain::error_activity::{ActivitySummary, ErrorActivity};
 use crate::domain::filter::MessageFilter;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::judgement::ErrorCause;
+use crate::domain::postponement::Postponer;
 use crate::domain::redact::RawErrors;
-use crate::domain::rerun::LikelyLoss;
 use crate::domain::signature::signature;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, NamedIds, lookup_status};
-use crate::invocation::suggest::SuggestedCommand;
-use crate::output::format::{ColumnLookup, InService, NextStep, Summary};
+use crate::output::format::{ColumnLookup, InService, Summary};
 use crate::output::terminal::output_error;
 use crate::reporting::listing::placeholder_cells;
 use crate::reporting::other_ids;
 use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
 use crate::reporting::view_log::ViewedMessages;
 use crate::session::context::Context;
+use crate::store::DecodedRow;
 use crate::store::service::dead_letters::incarnations::OtherSchemaCopy;
 use crate::store::service::dead_letters::successors::SuccessorFate;
 use crate::store::service::messages::bodies::StoredBody;
 use crate::store::service::recent_errors;
-use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
 pub struct DlqShowArgs {
@@ -125,58 +123,6 @@ impl DlqShowArgs {
         context.console.suggest(steps.unwrap_or_default());
         Ok(lookup_status(status, any_found, !id_warnings.is_empty()))
     }
-}
-
-/// What `dlq show` advises about a dead letter, for other screens to repeat.
-#[derive(Clone)]
-pub struct LetterAdvice {
-    /// Whether to replay it. `None` unless it is left to an operator.
-    pub sentence: Option<String>,
-    /// Why a replay would skip it, unless the sentence says so.
-    pub obstacle: Option<String>,
-    /// The replay that it recommends, if any. No other screen recommends one by itself.
-    pub replay: Option<SuggestedCommand>,
-    /// The first step that does more than show the message.
-    pub step: Option<NextStep>,
-}
-
-/// Advises about dead letters of one service.
-pub async fn advise(
-    context: &mut Context<'_>,
-    service: &str,
-    ids: &[Uuid],
-    replays: &BTreeMap<Uuid, ReplayPreview>,
-) -> Result<BTreeMap<Uuid, LetterAdvice>> {
-    let rules = verdict_rules(context);
-    let read = async |tx: &mut ReadTx<'_>| {
-        let mut letters = read_dead_letters(tx, ids, false).await?;
-        letters.recent = Some(recent_errors::fetch(tx).await?);
-        letters.read_tenants_and_causes(tx, rules.as_ref()).await?;
-        Ok(letters)
-    };
-    let mut report = DeadLetterShowReport::default();
-    report.add(
-        context.store.read_service(service, read).await?,
-        replays,
-        None,
-    );
-
-    let can_prompt = context.console.is_interactive();
-    let to_advice = |details: &DeadLetterDetails| {
-        let (sentence, obstacle) = match ReplayAdvice::if_left_to_operator(details) {
-            Some(advice) => (Some(advice.sentence), advice.obstacle),
-            None => (None, advice::describe_obstacle(details)),
-        };
-        let advice = LetterAdvice {
-            sentence,
-            obstacle,
-            replay: suggestions::find_recommended_replay(details, can_prompt),
-            step: suggestions::find_first_action(details, can_prompt),
-        };
-        (details.letter().dead_letter_id, advice)
-    };
-    let letters = report.rows.iter().filter_map(|row| row.as_read());
-    Ok(letters.map(to_advice).collect())
 }
 
 /// Returns `None` if the configured rules for verdicts are unknown.
@@ -338,14 +284,6 @@ pub struct DeadLetterDetails {
 }
 
 impl DeadLetterDetails {
-    /// What would probably be lost in the service's own retry, if there will be one.
-    fn loss_in_retry(&self) -> Option<LikelyLoss> {
-        match self.status {
-            DeadLetterStatus::WillBeRetried => self.replay.as_ref()?.likely_loss,
-            _ => None,
-        }
-    }
-
     fn new(
         incarnation: Incarnation,
         letters: &mut ServiceDeadLetters,
@@ -391,15 +329,35 @@ impl DeadLetterDetails {
         self.evidence.map(|it| it.activity).unwrap_or_default()
     }
 
-    fn favors_replay(&self) -> bool {
-        self.cause
-            .is_some_and(|cause| self.activity().favors_replay(cause))
+    fn advice(&self) -> Option<LetterAdvice> {
+        advise(LetterSituation {
+            status: self.status,
+            cause: self.cause.unwrap_or(ErrorCause::Unknown),
+            activity: self.activity(),
+            hazard: self.hazard(),
+        })
+    }
+
+    /// The most decisive hazard. Some show in the rows, even if a replay can't be previewed.
+    fn hazard(&self) -> Option<Hazard> {
+        let incarnation = &self.incarnation;
+        let postponer = incarnation.postponement.as_ref();
+        let postponer = postponer.map(|hold| hold.kind.postponer());
+        let runs_once = incarnation.at_most_once_schedule.is_some();
+
+        let hazards = [
+            self.letter().is_detached.then_some(Hazard::Detached),
+            (postponer == Some(Postponer::Repair)).then_some(Hazard::SagaCompensated),
+            runs_once.then_some(Hazard::RunsOnlyOnce),
+            self.is_damaged_by_retry.then_some(Hazard::DamagedByRetry),
+        ];
+        let previewed = self.replay.iter().flat_map(|it| it.hazards.iter().copied());
+        Hazard::choose(self.status, hazards.into_iter().flatten().chain(previewed))
     }
 
     fn is_back_in_queue(&self) -> bool {
-        let replay = self.replay.as_ref();
         (self.status == DeadLetterStatus::NeedsDecision || self.letter().is_held_until_deploy())
-            && replay.is_some_and(|replay| replay.is_back_in_queue)
+            && self.hazard() == Some(Hazard::BackInQueue)
     }
 
     fn letter(&self) -> &DeadLetter {

@@ -2,12 +2,12 @@
 
 use serde_json::Value;
 
-use super::advice::{ReplayAdvice, describe_obstacle};
 use super::{DeadLetterDetails, ShownDeadLetter};
 use crate::base::ids::IdSpace;
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::base::text::counted;
+use crate::domain::advice::Hazard;
 use crate::domain::campaign::HeldCohort;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::dead_letter_status::DeadLetterStatus;
@@ -15,7 +15,6 @@ use crate::domain::envelope;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::outcome::Doubt;
 use crate::domain::recovery_policy::{AT_NEXT_SCAN, PolicyStep, RecoveryEndState, next_step};
-use crate::domain::rerun::LikelyLoss;
 use crate::domain::signature::{ErrorGroupKey, signature};
 use crate::output::format::{Cell, Column, Entry, Field, Layout, Screen, Text, Tone, short_type};
 use crate::reporting::columns::{ERROR, status_cell};
@@ -93,50 +92,55 @@ fn draw_one(details: &DeadLetterDetails, service: Option<&str>, layout: &Layout)
         counted(letter.attempts, "attempt", "attempts")
     ));
 
-    let advice = ReplayAdvice::if_left_to_operator(details);
+    // The state of a dead letter that the service retries already says what to do about it.
+    let is_left_to_person = details.status == DeadLetterStatus::NeedsDecision
+        || (details.status.is_postponed() && !letter.is_detached);
+    let advice = details.advice().filter(|_| is_left_to_person);
+    let advice = advice.map(|advice| advice.sentence);
     let state = describe_state(details, layout);
-    match &advice {
+    match advice {
         Some(advice) if details.status == DeadLetterStatus::NeedsDecision => {
-            screen.line(Text::from(advice.sentence.as_str()).toned(Tone::Warning))
+            screen.line(Text::from(advice).toned(Tone::Warning))
         }
-        Some(advice) => screen.line(state).line(advice.sentence.as_str()),
+        Some(advice) => screen.line(state).line(advice),
         None => screen.line(state),
     };
-
-    let damage = if details.was_damaged_by_retry {
-        Some(WAS_DAMAGED)
-    } else if let Some(loss) = details.loss_in_retry() {
-        Some(match loss {
-            LikelyLoss::Receptors => {
-                "Unless the service is restarted first, that retry may skip its receptors."
-            }
-            LikelyLoss::Publish { .. } => {
-                "RabbitMQ has rejected publishes. Unless that is fixed first, the retry may lose it."
-            }
-        })
-    } else {
-        details.is_damaged_by_retry.then_some(
-            "This version of the service would send it in a form that receivers can't read. \
-             Replay it or hold it before then.",
-        )
-    };
-    screen.lines(damage.map(|warning| Text::from(warning).toned(Tone::Warning)));
+    screen.lines(describe_damage(details).map(|it| Text::from(it).toned(Tone::Warning)));
 
     let error = details.incarnation.full_error.as_deref();
     let stack = details.stack.as_deref().unwrap_or_default();
     screen.gap().indented(|body| {
         body.append(error_excerpt::draw_with_stack(error, stack))
             .gap()
-            .entries(facts(details, advice, service, layout));
+            .entries(facts(details, advice.is_some(), service, layout));
     });
     screen
+}
+
+/// Warns of what the service's own retry has done to the message, or would do.
+fn describe_damage(details: &DeadLetterDetails) -> Option<&'static str> {
+    let is_retried = details.status == DeadLetterStatus::WillBeRetried;
+    match details.hazard() {
+        _ if details.was_damaged_by_retry => Some(WAS_DAMAGED),
+        Some(Hazard::ReceptorsSkipped) if is_retried => {
+            Some("Unless the service is restarted first, that retry may skip its receptors.")
+        }
+        Some(Hazard::PublishesRejected) if is_retried => Some(
+            "RabbitMQ has rejected publishes. Unless that is fixed first, the retry may lose it.",
+        ),
+        _ => details.is_damaged_by_retry.then_some(
+            "This version of the service would send it in a form that receivers can't read. \
+             Replay it or hold it before then.",
+        ),
+    }
 }
 
 fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
     let letter = details.letter();
     let replay = details.replay.as_ref();
+    let has_probably_run = details.hazard() == Some(Hazard::HasProbablyRun);
     if details.status == DeadLetterStatus::WillBeRetried
-        && let Some(futile) = replay.filter(|replay| replay.is_futile && !replay.has_probably_run)
+        && let Some(futile) = replay.filter(|replay| replay.is_futile && !has_probably_run)
         && !details.is_back_in_queue()
     {
         return format!(
@@ -158,7 +162,7 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
         DeadLetterStatus::NeedsDecision => {
             format!("It needs a decision. {}", explain_decision(details, layout))
         }
-        DeadLetterStatus::WillBeRetried if replay.is_some_and(|replay| replay.has_probably_run) => {
+        DeadLetterStatus::WillBeRetried if has_probably_run => {
             "It has probably run, but the service will retry it. Give it up to prevent that."
                 .to_owned()
         }
@@ -193,7 +197,7 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
                 "It was requeued, and closed {}.",
                 layout.format_past_in_sentence(at)
             ),
-            None if replay.is_some_and(|replay| replay.has_probably_run) => {
+            None if has_probably_run => {
                 format!("It was requeued. {}", Doubt::NeverClosed.explain())
             }
             None if details.next == NextRecovery::InQueue => {
@@ -294,7 +298,7 @@ fn format_scan_time(at: Option<Instant>, layout: &Layout) -> String {
 /// The labelled values, beginning with those that matter for a decision.
 fn facts(
     details: &DeadLetterDetails,
-    advice: Option<ReplayAdvice>,
+    has_advice: bool,
     service: Option<&str>,
     layout: &Layout,
 ) -> Vec<Entry> {
@@ -308,13 +312,13 @@ fn facts(
 
     let cause = details.cause.filter(|_| !is_settled).map(ErrorCause::label);
     let now = details.evidence.filter(|_| !details.status.is_closed());
-    let status = (advice.is_some() && details.status == DeadLetterStatus::NeedsDecision)
+    let status = (has_advice && details.status == DeadLetterStatus::NeedsDecision)
         .then(|| describe_state(details, layout));
-    let obstacle = match advice {
-        Some(advice) => advice.obstacle,
-        None if details.status == DeadLetterStatus::GivenUp => describe_obstacle(details),
-        None => None,
-    };
+    // It names no override, because that would read as advice.
+    let shows_obstacle = has_advice || details.status == DeadLetterStatus::GivenUp;
+    let refusal = details.replay.as_ref().filter(|it| !it.is_replayable);
+    let obstacle = refusal.filter(|_| shows_obstacle);
+    let obstacle = obstacle.map(|replay| replay.explanation.clone());
 
     let status = Sentences::from_iter(status.into_iter().chain(obstacle)).to_string();
 

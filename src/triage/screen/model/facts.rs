@@ -9,6 +9,8 @@ use super::item::{Item, ListedLetter};
 use super::problem::ProblemId;
 use super::selection::Selection;
 use crate::base::ids::IdSpace;
+use crate::domain::advice::{Hazard, LetterAction, LetterAdvice, LetterSituation, advise};
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::diagnosis::{LaneAction, LaneDiagnosis, RemedyKind, advise_on_row};
 use crate::domain::error_activity::{ActivitySummary, ErrorActivity};
 use crate::domain::judgement::ErrorCause;
@@ -25,6 +27,8 @@ pub struct SelectionFacts {
     pub causes: Vec<(ErrorCause, i64)>,
     /// Whether the errors of the selected dead letters still occur.
     pub evidence: Option<ActivitySummary>,
+    /// What stands in the way of running any of the selected items.
+    pub hazard: Option<Hazard>,
     pub background: SelectionBackground,
     /// The latest note on the selected dead letter, if it is the only one and is on hold.
     pub hold_note: Option<String>,
@@ -109,15 +113,28 @@ impl SelectionFacts {
         })
     }
 
-    /// Whether a replay is refused because the sagas of the selected dead letters are closed.
-    pub fn are_sagas_closed(&self) -> bool {
-        let replay = self.previews.get(&ActionKey::Run);
-        matches!(replay, Some(KeyPreview::SagaIsClosed(_)))
+    /// The advice about the selected dead letters, if they have one cause and need a person.
+    pub fn advise_on_letters(&self, selection: &Selection) -> Option<LetterAdvice> {
+        let status = match (selection.single(), selection.problem.id) {
+            (Some(Item::DeadLetter(listed)), _) => listed.letter.status,
+            (_, ProblemId::OnHold) => DeadLetterStatus::OnHold,
+            (_, ProblemId::Promoted) => DeadLetterStatus::Promoted,
+            (_, ProblemId::AutomaticRetries) => DeadLetterStatus::WillBeRetried,
+            _ => DeadLetterStatus::NeedsDecision,
+        };
+        let mut errors = selection.items.iter().filter_map(|item| item.error());
+
+        advise(LetterSituation {
+            status,
+            cause: self.cause()?,
+            activity: self.activity(),
+            hazard: self.hazard.or_else(|| errors.find_map(Hazard::of_error)),
+        })
     }
 
     /// The keys that would deal with the selection, the best one first.
     pub fn preferred_keys(&self, selection: &Selection) -> Vec<ActionKey> {
-        use ActionKey::{Abandon, Approve, Compensate, Pause, Run};
+        use ActionKey::{Approve, Compensate, Run};
 
         let keys: &[ActionKey] = match (
             selection.problem.id,
@@ -127,12 +144,9 @@ impl SelectionFacts {
             (ProblemId::OnHold | ProblemId::Promoted | ProblemId::AutomaticRetries, _)
             | (_, None) => &[],
             (_, Some(Item::Message(message))) => return self.keys_for_message(&message.row),
-            (_, Some(Item::DeadLetter(_) | Item::Group(_))) => match self.cause() {
-                Some(cause) if self.activity().favors_replay(cause) => &[Run, Pause],
-                Some(ErrorCause::Rejected) => &[Abandon, Pause],
-                Some(ErrorCause::NeedsAFix | ErrorCause::CheckFirst) => &[Pause],
-                Some(ErrorCause::Transient | ErrorCause::Unknown) | None => &[],
-            },
+            (_, Some(Item::DeadLetter(_) | Item::Group(_))) => {
+                return self.keys_for_letters(selection);
+            }
             (_, Some(Item::Saga(saga))) if saga.waits_for_message() || self.is_saga_finished() => {
                 &[]
             }
@@ -141,6 +155,21 @@ impl SelectionFacts {
             (_, Some(Item::Finding(_) | Item::Change(_))) => &[],
         };
         keys.to_vec()
+    }
+
+    /// Turns the advice on dead letters into keys.
+    fn keys_for_letters(&self, selection: &Selection) -> Vec<ActionKey> {
+        let advice = self.advise_on_letters(selection);
+        let actions = advice.into_iter().flat_map(|advice| advice.actions);
+        actions
+            .map_while(|action| match action {
+                LetterAction::Replay => Some(ActionKey::Run),
+                LetterAction::Hold { .. } => Some(ActionKey::Pause),
+                LetterAction::GiveUp { .. } => Some(ActionKey::Abandon),
+                // The later steps depend on what a person finds out.
+                LetterAction::Inspect | LetterAction::Try | LetterAction::DecideOnOrder => None,
+            })
+            .collect()
     }
 
     /// Turns the advice on a queued message into keys.

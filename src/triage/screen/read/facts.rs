@@ -176,8 +176,7 @@ async fn add_message_facts(
             .abbreviate(IdSpace::Messages, message.row.stream_id);
     }
 
-    facts.previews = previews::for_messages(context, messages).await?;
-    Ok(())
+    previews::add_for_messages(context, messages, facts).await
 }
 
 async fn add_dead_letter_facts(
@@ -202,8 +201,7 @@ async fn add_dead_letter_facts(
     if let [only] = letters {
         facts.hold_note = fetch_hold_note(context, only).await?;
     }
-    facts.previews = previews::for_dead_letters(context, letters, letters.len() as u64).await?;
-    Ok(())
+    previews::add_for_dead_letters(context, letters, letters.len() as u64, facts).await
 }
 
 async fn fetch_hold_note(
@@ -251,11 +249,11 @@ async fn add_group_facts(
         facts.hold_note = fetch_hold_note(context, only).await?;
     }
 
-    let previews =
-        previews::for_dead_letters(context, &Vec::from_iter(&members), total.unsigned_abs()).await;
+    let letters = Vec::from_iter(&members);
+    let result =
+        previews::add_for_dead_letters(context, &letters, total.unsigned_abs(), facts).await;
     facts.background = SelectionBackground::Members(members);
-    facts.previews = previews?;
-    Ok(())
+    result
 }
 
 async fn add_saga_facts(

@@ -24,7 +24,8 @@ use crate::changes::verbs::work_rows::promote::{PromoteOptions, PromoteVerb};
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::verbs::work_rows::retry::RetryVerb;
 use crate::changes::verbs::work_rows::unpark::UnparkVerb;
-use crate::domain::change::ChangeAction;
+use crate::domain::advice::Hazard;
+use crate::domain::change::{ChangeAction, ItemOutcome};
 use crate::domain::invariant::{RepairPolicy, ViolationRemedy};
 use crate::domain::objection::ObjectionCode;
 use crate::domain::saga::SagaStatus;
@@ -39,7 +40,7 @@ use crate::store::ReadTx;
 use crate::store::operator::bulk::OperationProgress;
 use crate::store::service::schema::privileges;
 use crate::triage::screen::model::action::{ActionKey, are_all_parked, common_table};
-use crate::triage::screen::model::facts::KeyPreview;
+use crate::triage::screen::model::facts::{KeyPreview, SelectionFacts};
 use crate::triage::screen::model::item::{ListedLetter, ListedSaga, QueuedMessage};
 
 /// How many items of a larger selection are previewed.
@@ -49,10 +50,11 @@ const STATEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub type KeyPreviews = BTreeMap<ActionKey, KeyPreview>;
 
-pub async fn for_messages(
+pub async fn add_for_messages(
     context: &mut Context<'_>,
     messages: &[&QueuedMessage],
-) -> Result<KeyPreviews> {
+    facts: &mut SelectionFacts,
+) -> Result<()> {
     let guards = || WorkRowGuardArgs::default().with_table(common_table(messages));
     let retention = RetentionFlag::default();
 
@@ -90,15 +92,16 @@ pub async fn for_messages(
         (ActionKey::Pause, pause),
     ];
     let ids = messages.iter().map(|message| message.row.message_id);
-    preview_key(context, verbs, ids, messages.len() as u64).await
+    add_previews(context, verbs, ids, messages.len() as u64, facts).await
 }
 
 /// Previews the keys for `total` dead letters, of which `letters` are known.
-pub async fn for_dead_letters(
+pub async fn add_for_dead_letters(
     context: &mut Context<'_>,
     letters: &[&ListedLetter],
     total: u64,
-) -> Result<KeyPreviews> {
+    facts: &mut SelectionFacts,
+) -> Result<()> {
     let replay = ReplayVerb::new(
         ReplayOptions::default().including_outage(),
         &context.settings,
@@ -120,21 +123,21 @@ pub async fn for_dead_letters(
     let mut letters = letters.to_vec();
     letters.sort_by_key(|listed| listed.letter.chronological_key());
     let ids = letters.iter().map(|listed| listed.letter.dead_letter_id);
-    preview_key(context, verbs, ids, total).await
+    add_previews(context, verbs, ids, total, facts).await
 }
 
-async fn preview_key(
+async fn add_previews(
     context: &mut Context<'_>,
     verbs: [(ActionKey, &dyn AnyVerb); 3],
     ids: impl Iterator<Item = Uuid>,
     total: u64,
-) -> Result<KeyPreviews> {
+    facts: &mut SelectionFacts,
+) -> Result<()> {
     let ids: Vec<Uuid> = ids.take(MAX_PREVIEWED).collect();
 
     let mut guards = ConfiguredGuards::new(&context.settings, context.reader());
     // The key's dialog asks about other people's stops.
     guards.stops.includes_others = true;
-    let mut previews = KeyPreviews::new();
     for (key, verb) in verbs {
         let read = async |tx: &mut ReadTx<'_>| {
             tx.set_timeout(STATEMENT_TIMEOUT).await?;
@@ -142,16 +145,34 @@ async fn preview_key(
         };
 
         let preview = match context.store.read(read).await {
-            Ok(preview) => describe(&preview, verb.action(), total),
+            Ok(preview) => {
+                if key == ActionKey::Run {
+                    facts.hazard = find_hazard(&preview, total);
+                }
+                describe(&preview, verb.action(), total)
+            }
             Err(error) => match error.status() {
                 ExitStatus::Unavailable => return Err(error),
                 ExitStatus::Timeout => None,
                 _ => Some(KeyPreview::Refused(as_sentence(&error.to_string()))),
             },
         };
-        previews.extend(preview.map(|preview| (key, preview)));
+        facts.previews.extend(preview.map(|preview| (key, preview)));
     }
-    Ok(previews)
+    Ok(())
+}
+
+/// Finds what stands in the way of all `total` items. If that differs, it is the least decisive
+/// hazard, because the advice has to suit each of them.
+fn find_hazard(preview: &Preview, total: u64) -> Option<Hazard> {
+    if preview.member_count < total || preview.ready_if_confirmed() > preview.offer.count {
+        None
+    } else if preview.offer.count > 0 {
+        Some(Hazard::OrderUnknown)
+    } else {
+        let of_item = |item: &ItemOutcome| item.objections.iter().map(Hazard::of_objection).min();
+        preview.items.iter().filter_map(of_item).max()
+    }
 }
 
 /// Sums up the preview of some of `total` items. Returns `None` if that can't tell whether the

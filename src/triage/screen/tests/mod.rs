@@ -85,11 +85,14 @@ impl Tester {
 
     /// Supplies the facts about the selection.
     fn preview_key(&mut self, cause: ErrorCause, previews: &[(ActionKey, KeyPreview)]) {
-        let facts = SelectionFacts {
+        self.read_facts(SelectionFacts {
             causes: vec![(cause, 1)],
             previews: previews.iter().cloned().collect(),
             ..SelectionFacts::default()
-        };
+        });
+    }
+
+    fn read_facts(&mut self, facts: SelectionFacts) {
         self.read(ReadResult::Facts(
             self.board.selection().unwrap().key(),
             Box::new(facts),

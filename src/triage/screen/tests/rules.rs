@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::incident::{GROUPS, groups, id, problems, stuck_head};
 use super::{ESC, Tester, refused, works};
 use crate::base::instant::Instant;
+use crate::domain::advice::Hazard;
 use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::judgement::ErrorCause;
@@ -16,7 +17,7 @@ use crate::triage::screen::board::{BoardEffect, JobEvent};
 use crate::triage::screen::model::access::ChangeAccess;
 use crate::triage::screen::model::action::ActionKey;
 use crate::triage::screen::model::change::{ChangeRecord, RecordStatus};
-use crate::triage::screen::model::facts::KeyPreview;
+use crate::triage::screen::model::facts::{KeyPreview, SelectionFacts};
 use crate::triage::screen::model::item::{Item, ListSource};
 use crate::triage::screen::model::job::JobId;
 use crate::triage::screen::model::problem::{ProblemFigure, ProblemId, add_operations};
@@ -340,15 +341,14 @@ fn the_advice_is_never_a_replay_that_would_be_refused() {
     );
     tester.assert_shows("Advice");
 
-    tester.preview_key(
-        ErrorCause::Transient,
-        &[refused(ActionKey::Run, "It can't.")],
-    );
-    assert!(!tester.frame(80, 24).contains("Advice"));
-
     let closed = KeyPreview::SagaIsClosed("Its saga has ended.".to_owned());
-    tester.preview_key(ErrorCause::Transient, &[(ActionKey::Run, closed)]);
-    tester.assert_shows("A replay would redo work");
+    tester.read_facts(SelectionFacts {
+        causes: vec![(ErrorCause::Transient, 1)],
+        previews: [(ActionKey::Run, closed)].into(),
+        hazard: Some(Hazard::SagaClosed),
+        ..SelectionFacts::default()
+    });
+    tester.assert_shows("Check the saga first.");
     assert_eq!(tester.press("r"), []);
     assert_eq!(tester.notice(), "Its saga has ended.");
 }

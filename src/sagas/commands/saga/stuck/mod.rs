@@ -17,9 +17,11 @@ use super::pages::{PageCollector, SagaSortKey};
 use super::short_ids::SagaIdCollector;
 use super::sources::{self, SagaFlags, SagaSource};
 use crate::base::text::counted;
-use crate::changes::verbs::replay::preview_replays;
-use crate::commands::dlq;
+use crate::domain::advice::{LetterSituation, advise};
+use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::invariant::RepairPolicy;
+use crate::domain::judgement::ErrorCause;
+use crate::domain::saga::activity::{SagaMessage, SagaMessageState};
 use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::stuck::{SagaJudgement, StuckCriterion};
 use crate::domain::saga::{Saga, SagaDefinition, SagaKey, SagaStatus, library};
@@ -33,6 +35,7 @@ use crate::sagas::needs;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::repairs;
+use crate::store::service::recent_errors;
 
 /// How many dead letters fit into a suggested command.
 const MAX_SUGGESTED_IDS: usize = 5;
@@ -138,7 +141,6 @@ impl SagaStuckArgs {
         for note in counts.notes(&definitions) {
             context.console.note(&note);
         }
-        note_library_sagas(context, &stuck_keys);
         sources::note_unreadable(context, counts.unreadable);
         note_failed_refunds(context, &definitions, &stuck_keys).await?;
 
@@ -189,22 +191,6 @@ pub async fn add_needs(
     Ok(())
 }
 
-/// Says why `check`, which suggests this list for the configured sagas, counts fewer.
-fn note_library_sagas(context: &mut Context<'_>, listed: &BTreeSet<SagaKey>) {
-    let configured = &context.settings.sagas.or_default().value;
-    let is_configured = |kind: &String| configured.iter().any(|saga| saga.name == *kind);
-    let count = listed
-        .iter()
-        .filter(|(kind, _)| !is_configured(kind))
-        .count();
-
-    if 0 < count && count < listed.len() && context.console.layout().shows_screen() {
-        let sagas = counted(count, "saga", "sagas");
-        let note = format!("The `stuck-sagas` check leaves out {sagas} built with Whizbang.Sagas.");
-        context.console.note(&note);
-    }
-}
-
 /// Mentions the refunds that never arrived for sagas that aren't listed, usually because the
 /// compensation has ended them. An empty list would otherwise say that nobody is owed money.
 async fn note_failed_refunds(
@@ -231,35 +217,32 @@ async fn note_failed_refunds(
     Ok(())
 }
 
-/// Suggests replaying those dead letters of the sagas for which `dlq show` recommends just that.
+/// Suggests replaying the dead letters that the sagas wait for, if that is the advice about them.
 async fn suggest_replay(
     context: &mut Context<'_>,
     page: &[&mut StuckSaga],
 ) -> Result<Option<NextStep>> {
     let needs = page.iter().filter_map(|row| row.need.as_ref());
-    let ids = needs
-        .filter(|need| need.kind == NeedKind::Replay)
-        .filter_map(SagaNeed::message_id);
-    let ids = Vec::from_iter(ids.take(MAX_SUGGESTED_IDS));
-    if ids.is_empty() || !context.console.layout().is_human_readable() {
+    let letters: Vec<&SagaMessage> = needs
+        .filter_map(|need| need.message.as_ref())
+        .filter(|message| message.state == SagaMessageState::Undecided)
+        .collect();
+    if letters.is_empty() || !context.console.layout().is_human_readable() {
         return Ok(None);
     }
 
-    let service = context
-        .store
-        .read(async |tx| Ok(tx.capabilities().service.clone()))
-        .await?;
-    let letters = Vec::from_iter(ids.iter().map(|id| (service.clone(), *id)));
-    let previews = preview_replays(context, &letters).await?;
-    if previews.is_empty() {
-        return Ok(None);
-    }
-
-    let advice = dlq::show::advise(context, &service, &ids, &previews).await?;
-    let recommended = advice
-        .iter()
-        .filter(|(id, advice)| advice.replay == Some(command!("replay {id}")));
-    let ids = Vec::from_iter(recommended.map(|(id, _)| id.to_string())).join(" ");
+    let recent = context.store.read(recent_errors::fetch).await?;
+    let is_ready = |letter: &&SagaMessage| {
+        let advice = advise(LetterSituation {
+            status: DeadLetterStatus::NeedsDecision,
+            cause: letter.cause.unwrap_or(ErrorCause::Unknown),
+            activity: recent.activity(letter.signature),
+            hazard: None,
+        });
+        advice.is_some_and(|advice| advice.recommends_replay())
+    };
+    let ready = letters.into_iter().filter(is_ready).take(MAX_SUGGESTED_IDS);
+    let ids = Vec::from_iter(ready.map(|letter| letter.id().to_string())).join(" ");
     Ok((!ids.is_empty())
         .then(|| NextStep::new(&command!("replay {ids}"), "replay what blocks them")))
 }

@@ -1,6 +1,7 @@
 //! Says what each key would do to the selection.
 
 use super::DetailsInput;
+use crate::domain::advice::Hazard;
 use crate::domain::judgement::ErrorCause;
 use crate::output::format::{Entry, Text, Tone};
 use crate::reporting::error_cells::activity_text;
@@ -89,36 +90,37 @@ pub(super) fn describe_activity(input: &DetailsInput<'_>) -> Option<Text> {
     Some(input.brief(activity_text(input.facts?.evidence?)))
 }
 
-/// The advice for the selected errors, if they have been judged.
+const MIXED_CAUSES: &str = "The causes differ. Press Enter, and decide about each one.";
+
+/// The advice for the selected dead letters, if they have been judged.
+pub(super) fn on_letters(input: &DetailsInput<'_>) -> Option<String> {
+    let facts = input.facts?;
+    if facts.causes.len() > 1 {
+        return Some(MIXED_CAUSES.to_owned());
+    }
+    let advice = facts.advise_on_letters(input.selection)?;
+    Some(advice.sentence.to_owned())
+}
+
+/// The advice for the errors of the selected messages, if they have been judged.
 pub(super) fn on_errors(input: &DetailsInput<'_>) -> Option<String> {
     let facts = input.facts?;
     let mut errors = input.selection.items.iter().filter_map(|item| item.error());
     let error = errors.find(|error| !error.trim().is_empty());
+    let run = facts.previews.get(&ActionKey::Run);
 
-    let is_run_refused = facts
-        .previews
-        .get(&ActionKey::Run)
-        .is_some_and(|run| !run.works());
-
-    let activity = facts.activity();
-    match facts.cause() {
-        _ if facts.are_sagas_closed() => Some(
-            "A replay would redo work that the saga no longer expects. Give it up instead."
-                .to_owned(),
-        ),
-        Some(ErrorCause::Transient | ErrorCause::Unknown) if activity.calls_for_waiting() => {
-            Some("Wait until the error has passed.".to_owned())
+    let sentence = match facts.cause() {
+        _ if facts.hazard == Some(Hazard::SagaClosed) => {
+            "A retry would redo work that the saga no longer expects."
         }
         // The advice would be to try again.
-        Some(cause) if activity.favors_replay(cause) && is_run_refused => None,
-        Some(cause) if activity.favors_replay(cause) && activity.has_passed() => {
-            Some("The error has passed, so another attempt should succeed.".to_owned())
-        }
+        Some(ErrorCause::Transient) if run.is_some_and(|run| !run.works()) => return None,
         Some(ErrorCause::Unknown) if error.is_none() => {
-            Some("Look for the cause in the service's log before another attempt.".to_owned())
+            "Look for the cause in the service's log before another attempt."
         }
-        Some(cause) => Some(cause.advice(error).to_owned()),
-        None if facts.causes.is_empty() => None,
-        None => Some("The causes differ. Press Enter, and decide about each one.".to_owned()),
-    }
+        Some(cause) => cause.advice(error),
+        None if facts.causes.is_empty() => return None,
+        None => MIXED_CAUSES,
+    };
+    Some(sentence.to_owned())
 }

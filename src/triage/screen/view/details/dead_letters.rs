@@ -59,7 +59,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
 
     if !listed.letter.status.is_closed() {
         details.field("Now", advice::describe_activity(input));
-        details.advice = advice::on_errors(input);
+        details.advice = advice::on_letters(input);
     }
     details.appendix.fields([
         ("From", Some(Text::data(letter.source_table.queue_name()))),
@@ -109,7 +109,7 @@ pub(super) fn describe_group(input: &DetailsInput<'_>, group: &ListedGroup) -> D
             },
         ],
         lead: input.draw_error(summary.error.as_deref()),
-        advice: advice::on_errors(input),
+        advice: advice::on_letters(input),
         ..Details::default()
     };
     details
@@ -150,7 +150,7 @@ pub(super) fn describe_groups(input: &DetailsInput<'_>) -> Details {
     add_members(&mut details, members, input.selection.count());
     details.field("Causes", advice::describe_causes(input.facts));
     details.field("Now", advice::describe_activity(input));
-    details.advice = advice::on_errors(input);
+    details.advice = advice::on_letters(input);
     details
 }
 

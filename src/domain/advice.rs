@@ -1,0 +1,383 @@
+//! What to do about a dead letter, or about several that are alike.
+//!
+//! [`advise`] alone decides that. A screen turns its actions into commands for its own selection,
+//! and `watch` turns them into keys.
+
+use super::dead_letter_status::DeadLetterStatus;
+use super::error_activity::ErrorActivity;
+use super::error_text::is_lasting_rejection;
+use super::judgement::ErrorCause;
+use super::objection::{Objection, ObjectionCode};
+
+#[derive(Clone, Copy, Debug)]
+pub struct LetterSituation {
+    pub status: DeadLetterStatus,
+    pub cause: ErrorCause,
+    pub activity: ErrorActivity,
+    /// A list needn't look for one, because the replay has its own preview and guards.
+    pub hazard: Option<Hazard>,
+}
+
+/// What stands in the way of a replay, whatever the error. The most decisive comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::VariantArray)]
+pub enum Hazard {
+    /// The service has requeued the message, but will never close the dead letter.
+    Detached,
+    BackInQueue,
+    HasProbablyRun,
+    SagaCompensated,
+    SagaClosed,
+    /// No flag would allow a replay.
+    Impossible,
+    RunsOnlyOnce,
+    PublishesRejected,
+    ReceptorsSkipped,
+    /// A replay needs a flag, or has to include earlier dead letters.
+    Refused,
+    OrderUnknown,
+    /// The service's own retry would damage the message, which a replay avoids.
+    DamagedByRetry,
+}
+
+impl Hazard {
+    /// Chooses the most decisive of a dead letter's hazards.
+    pub fn choose(status: DeadLetterStatus, hazards: impl Iterator<Item = Self>) -> Option<Self> {
+        let is_retried = status == DeadLetterStatus::WillBeRetried;
+        hazards.min_by_key(|hazard| (is_retried && !hazard.concerns_retry(), *hazard))
+    }
+
+    /// Whether it also matters if the service retries the message by itself.
+    fn concerns_retry(self) -> bool {
+        matches!(
+            self,
+            Self::Detached
+                | Self::BackInQueue
+                | Self::HasProbablyRun
+                | Self::PublishesRejected
+                | Self::ReceptorsSkipped
+                | Self::DamagedByRetry
+        )
+    }
+
+    /// The hazard that an error's text shows, without a preview.
+    pub fn of_error(error: &str) -> Option<Self> {
+        is_lasting_rejection(error).then_some(Self::PublishesRejected)
+    }
+
+    /// The hazard behind an objection to a replay.
+    pub fn of_objection(objection: &Objection) -> Self {
+        match objection.code {
+            ObjectionCode::AlreadyBack => Self::BackInQueue,
+            ObjectionCode::RanSince | ObjectionCode::AlreadyHandled => Self::HasProbablyRun,
+            ObjectionCode::SagaClosed | ObjectionCode::SagaUnknown => Self::SagaClosed,
+            ObjectionCode::AtMostOnce => Self::RunsOnlyOnce,
+            ObjectionCode::PublishesRejected => Self::PublishesRejected,
+            ObjectionCode::ReceptorsSkipped => Self::ReceptorsSkipped,
+            ObjectionCode::OrderUnknown => Self::OrderUnknown,
+            _ if objection.flag.is_none() && objection.lapses_with.is_none() => Self::Impossible,
+            _ => Self::Refused,
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LetterAction {
+    Replay,
+    /// Replay a few, because nothing else can show whether the error has passed.
+    Try,
+    /// Find out whether the receivers accept a late message, and then replay it.
+    DecideOnOrder,
+    Hold {
+        until: &'static str,
+    },
+    GiveUp {
+        condition: &'static str,
+    },
+    /// Read the error and the message.
+    Inspect,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LetterAdvice {
+    /// It suits any number of dead letters.
+    pub sentence: &'static str,
+    /// The recommended one comes first.
+    pub actions: Vec<LetterAction>,
+}
+
+impl LetterAdvice {
+    pub fn recommends_replay(&self) -> bool {
+        self.actions.first() == Some(&LetterAction::Replay)
+    }
+
+    pub fn allows_hold(&self) -> bool {
+        self.actions.iter().any(|action| action.is_hold())
+    }
+}
+
+impl LetterAction {
+    pub fn is_hold(self) -> bool {
+        matches!(self, Self::Hold { .. })
+    }
+}
+
+/// Returns `None` if nobody has to act.
+pub fn advise(situation: LetterSituation) -> Option<LetterAdvice> {
+    let LetterSituation { status, hazard, .. } = situation;
+    let needs_person = match hazard {
+        Some(Hazard::Detached) => true,
+        Some(Hazard::BackInQueue) => false,
+        _ if status == DeadLetterStatus::WillBeRetried => {
+            hazard.is_some_and(Hazard::concerns_retry)
+        }
+        _ => !status.is_closed(),
+    };
+    if !needs_person {
+        return None;
+    }
+
+    let mut advice = weigh(situation);
+    // People follow the first suggestion without reading on, which must not overrule a colleague.
+    if status.is_postponed() && hazard != Some(Hazard::Detached) {
+        if advice.recommends_replay() && hazard.is_none() {
+            advice.sentence = match status {
+                DeadLetterStatus::OnHold => "Replay once the hold is no longer needed.",
+                _ => "Check the reason for the promotion before a replay.",
+            };
+        }
+        let actions = &mut advice.actions;
+        actions.retain(|action| !action.is_hold() && *action != LetterAction::Inspect);
+        actions.insert(0, LetterAction::Inspect);
+    }
+    Some(advice)
+}
+
+/// Weighs the hazard against the error.
+fn weigh(situation: LetterSituation) -> LetterAdvice {
+    use LetterAction::{DecideOnOrder, Inspect, Replay, Try};
+    let hold = |until| LetterAction::Hold { until };
+    let give_up = |condition| LetterAction::GiveUp { condition };
+    let hold_for_now = hold("you know more");
+
+    let LetterSituation {
+        status,
+        cause,
+        activity,
+        hazard,
+    } = situation;
+    let may_succeed = activity.favors_replay(cause);
+    let is_next_to_run = may_succeed || status == DeadLetterStatus::WillBeRetried;
+
+    let (sentence, actions) = match (hazard, cause) {
+        (Some(Hazard::Detached | Hazard::HasProbablyRun), _) => (
+            "Don't replay, because that would probably be a second run.",
+            vec![give_up("it must not run again")],
+        ),
+        (Some(Hazard::SagaCompensated), _) => (
+            "Don't replay, because the saga was compensated instead. That could repeat a refund, \
+             or redo a step that was undone.",
+            vec![Inspect, give_up("the compensation succeeded")],
+        ),
+        (Some(Hazard::SagaClosed), _) => (
+            "Check the saga first. A replay could repeat a refund, or redo a step that was undone.",
+            vec![
+                Inspect,
+                hold_for_now,
+                give_up("the saga no longer needs it"),
+            ],
+        ),
+        (Some(Hazard::Impossible), _) => ("A replay isn't possible.", vec![Inspect, hold_for_now]),
+        (Some(Hazard::RunsOnlyOnce), _) => (
+            "Check first whether the step took effect, because it must run only once.",
+            vec![Inspect, hold_for_now],
+        ),
+        (Some(Hazard::PublishesRejected), _) => (
+            "Don't replay yet, because messages can be lost until the broker is fixed.",
+            vec![hold("the broker is fixed"), Inspect],
+        ),
+        (Some(Hazard::ReceptorsSkipped), _) if is_next_to_run => (
+            "Restart the service before a replay.",
+            vec![hold("a restart"), Inspect],
+        ),
+        (Some(Hazard::Refused), _) if may_succeed => (
+            "Another attempt may succeed, but a plain replay would be refused.",
+            vec![Replay, hold_for_now],
+        ),
+        (Some(Hazard::OrderUnknown), _) if may_succeed => (
+            "A person must decide, because newer messages of the same stream may have run.",
+            vec![hold_for_now, DecideOnOrder],
+        ),
+        _ if may_succeed && activity.has_passed() => (
+            "The error has passed, so a replay should succeed.",
+            vec![Replay, hold_for_now],
+        ),
+        _ if may_succeed => (
+            "The error looks transient, so a replay may succeed.",
+            vec![Replay, hold_for_now],
+        ),
+        (_, ErrorCause::NeedsAFix) => (
+            "Don't replay yet, because the error needs a fix.",
+            vec![hold("the fix"), Inspect],
+        ),
+        (_, ErrorCause::CheckFirst) => (
+            "Check first whether the step took effect.",
+            vec![Inspect, hold_for_now],
+        ),
+        (_, ErrorCause::Rejected) => (
+            "Don't replay, because the request was rejected.",
+            vec![Inspect, give_up("the rejection is final"), hold_for_now],
+        ),
+        _ if activity.calls_for_waiting() => (
+            "Don't replay yet, because other messages have just failed with the same error.",
+            vec![Inspect],
+        ),
+        _ => (
+            "Read the error before a replay, because the cause is unknown.",
+            vec![Inspect, Try, hold_for_now],
+        ),
+    };
+    LetterAdvice { sentence, actions }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::ValueEnum;
+    use strum::VariantArray;
+
+    use super::DeadLetterStatus::{GivenUp, NeedsDecision, OnHold, Promoted, WillBeRetried};
+    use super::ErrorCause::{CheckFirst, NeedsAFix, Rejected, Transient, Unknown};
+    use super::*;
+
+    const QUIET: ErrorActivity = ErrorActivity::Unknown { quiet_for: None };
+    const OCCURRING: ErrorActivity = ErrorActivity::OCCURRING;
+    const PASSED: ErrorActivity = ErrorActivity::PASSED;
+
+    fn list_actions(situation: LetterSituation) -> String {
+        let actions = advise(situation).map(|advice| advice.actions);
+        let names = actions.into_iter().flatten().map(|action| match action {
+            LetterAction::Replay => "replay",
+            LetterAction::Try => "try",
+            LetterAction::DecideOnOrder => "decide",
+            LetterAction::Hold { .. } => "hold",
+            LetterAction::GiveUp { .. } => "give-up",
+            LetterAction::Inspect => "inspect",
+        });
+        Vec::from_iter(names).join(" ")
+    }
+
+    #[test]
+    fn without_a_hazard_the_error_decides() {
+        for (status, cause, activity, expected) in [
+            (NeedsDecision, Transient, QUIET, "replay hold"),
+            (NeedsDecision, Transient, OCCURRING, "inspect"),
+            (NeedsDecision, NeedsAFix, QUIET, "hold inspect"),
+            (NeedsDecision, NeedsAFix, OCCURRING, "hold inspect"),
+            (NeedsDecision, NeedsAFix, PASSED, "replay hold"),
+            (NeedsDecision, Unknown, QUIET, "inspect try hold"),
+            (NeedsDecision, Unknown, OCCURRING, "inspect"),
+            (NeedsDecision, Unknown, PASSED, "replay hold"),
+            (NeedsDecision, CheckFirst, PASSED, "inspect hold"),
+            (NeedsDecision, Rejected, PASSED, "inspect give-up hold"),
+            (WillBeRetried, Transient, QUIET, ""),
+            (OnHold, Transient, QUIET, "inspect replay"),
+            (OnHold, NeedsAFix, QUIET, "inspect"),
+            (Promoted, Rejected, QUIET, "inspect give-up"),
+            (GivenUp, Transient, PASSED, ""),
+        ] {
+            let situation = LetterSituation {
+                status,
+                cause,
+                activity,
+                hazard: None,
+            };
+            assert_eq!(list_actions(situation), expected, "{situation:?}");
+        }
+    }
+
+    #[test]
+    fn a_hazard_counts_where_it_could_do_harm() {
+        use Hazard::*;
+
+        for (status, cause, hazard, expected) in [
+            (NeedsDecision, Transient, BackInQueue, ""),
+            (NeedsDecision, NeedsAFix, HasProbablyRun, "give-up"),
+            (WillBeRetried, Transient, HasProbablyRun, "give-up"),
+            (OnHold, Transient, HasProbablyRun, "inspect give-up"),
+            (OnHold, Transient, Detached, "give-up"),
+            (OnHold, Transient, SagaCompensated, "inspect give-up"),
+            (NeedsDecision, Transient, SagaClosed, "inspect hold give-up"),
+            // Another service may be able to replay it.
+            (NeedsDecision, Rejected, Impossible, "inspect hold"),
+            (NeedsDecision, Transient, RunsOnlyOnce, "inspect hold"),
+            (WillBeRetried, Unknown, PublishesRejected, "hold inspect"),
+            (WillBeRetried, Unknown, ReceptorsSkipped, "hold inspect"),
+            (NeedsDecision, CheckFirst, ReceptorsSkipped, "inspect hold"),
+            (NeedsDecision, Transient, OrderUnknown, "hold decide"),
+            (NeedsDecision, NeedsAFix, OrderUnknown, "hold inspect"),
+            (WillBeRetried, Transient, OrderUnknown, ""),
+            (NeedsDecision, NeedsAFix, Refused, "hold inspect"),
+            (WillBeRetried, Transient, DamagedByRetry, "replay hold"),
+        ] {
+            let situation = LetterSituation {
+                status,
+                cause,
+                activity: QUIET,
+                hazard: Some(hazard),
+            };
+            assert_eq!(list_actions(situation), expected, "{situation:?}");
+        }
+    }
+
+    #[test]
+    fn no_advice_offers_a_replay_that_its_sentence_warns_against() {
+        let hazards = Hazard::VARIANTS.iter().copied().map(Some).chain([None]);
+        for hazard in hazards {
+            for &status in DeadLetterStatus::VARIANTS {
+                for &cause in ErrorCause::value_variants() {
+                    for activity in [QUIET, OCCURRING, PASSED] {
+                        check_consistency(LetterSituation {
+                            status,
+                            cause,
+                            activity,
+                            hazard,
+                        });
+                    }
+                }
+            }
+        }
+    }
+
+    fn check_consistency(situation: LetterSituation) {
+        let Some(advice) = advise(situation) else {
+            return;
+        };
+        let actions = list_actions(situation);
+        let runs = ["replay", "try", "decide"].map(|name| actions.contains(name));
+
+        if advice.sentence.starts_with("Don't") || situation.activity.calls_for_waiting() {
+            assert_eq!(runs, [false; 3], "{situation:?}");
+        }
+        if situation.status.is_postponed() {
+            assert!(!advice.recommends_replay(), "{situation:?}");
+        }
+    }
+
+    #[test]
+    fn the_most_decisive_objection_is_the_hazard() {
+        let late = Objection::unless("--flag", ObjectionCode::OrderUnknown, "Late.");
+        let repeated = Objection::unless("--flag", ObjectionCode::DiedAgain, "Repeated.");
+        let lossy = Objection::unless("--flag", ObjectionCode::PublishesRejected, "Lossy.");
+        let handed = Objection::new(ObjectionCode::AlreadyHandedOver, "Handed over.");
+        let choose = |status, objections: [&Objection; 2]| {
+            Hazard::choose(status, objections.into_iter().map(Hazard::of_objection)).unwrap()
+        };
+
+        assert_eq!(choose(NeedsDecision, [&late, &repeated]), Hazard::Refused);
+        assert_eq!(choose(NeedsDecision, [&lossy, &handed]), Hazard::Impossible);
+        // That whizbang can't replay it doesn't keep the service from losing it.
+        assert_eq!(
+            choose(WillBeRetried, [&lossy, &handed]),
+            Hazard::PublishesRejected
+        );
+    }
+}
