@@ -9,7 +9,7 @@ use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
 use crate::invocation::suggest::{ConnectionFlags, command};
-use crate::output::format::{Column, NextStep, ReportKind, ReportShape, Screen, Summary, Text};
+use crate::output::format::{NextStep, ReportKind, ReportShape, Screen, Summary, Text, fields};
 use crate::output::terminal::{self, AtomicFile, Console};
 use crate::platform::FileAccess;
 use crate::settings::{
@@ -359,27 +359,22 @@ pub static KIND: ReportKind<SavedProfile> = ReportKind {
     name: "profile",
     version: 1,
     doc: "The profile that `connect` saved",
-    columns: &[
-        Column::new("profile", "its name").with_cell(|saved| saved.profile.name.clone().into()),
-        Column::new("default", "whether commands use it without --profile")
-            .with_cell(|saved| saved.is_default.into()),
-        Column::new("target", "the user, server and database")
-            .with_cell(|saved| saved.target.clone().into()),
-        Column::new("schema", "the service's schema")
-            .with_cell(|saved| saved.profile.schema.clone().into()),
-        Column::new(
-            "environment",
-            "its environment; null if it is not production and none was specified",
-        )
-        .with_cell(|saved| saved.profile.environment.clone().into()),
-        Column::new(
-            "source",
-            "the file or variable that has the connection string",
-        )
-        .with_cell(|saved| saved.profile.connection.location.clone().into()),
-        Column::new("saved_in", "the configuration file")
-            .with_cell(|saved| saved.file.clone().into()),
-    ],
+    columns: &fields!(|saved| {
+        /// its name
+        profile: saved.profile.name,
+        /// whether commands use it without --profile
+        default: saved.is_default,
+        /// the user, server and database
+        target,
+        /// the service's schema
+        schema: saved.profile.schema,
+        /// its environment; null if it is not production and none was specified
+        environment: saved.profile.environment,
+        /// the file or variable that has the connection string
+        source: saved.profile.connection.location,
+        /// the configuration file
+        saved_in: saved.file,
+    }),
     id: "profile",
     shape: ReportShape::Record,
     summary: &[],

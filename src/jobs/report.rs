@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::domain::audit_record::RunbookStepRecord;
 use crate::domain::runbook::{StepOutput, StepResult};
-use crate::output::format::{Column, ReportKind, ReportShape};
+use crate::output::format::{ReportKind, ReportShape, fields};
 
 /// A step and its result.
 pub struct StepReport {
@@ -51,51 +51,24 @@ pub static KIND: ReportKind<StepReport> = ReportKind {
     name: "runbook",
     version: 1,
     doc: "One runbook step and its result",
-    columns: &[
-        Column::new("step", "its name").with_cell(|step| step.name.clone().into()),
-        Column::new(
-            "result",
-            "done, skipped (a condition was not met), failed, or not-run (an earlier step failed)",
-        )
-        .with_cell(|step| step.result.name().into()),
-        Column::new(
-            "exit_code",
-            "the command's exit code; null if it did not run",
-        )
-        .align_right()
-        .with_cell(|step| {
-            step.output
-                .as_ref()
-                .map(|output| i32::from(output.exit_code))
-                .into()
-        }),
-        Column::new("duration", "how long it ran")
-            .low_priority()
-            .with_cell(|step| step.duration().into()),
-        Column::new(
-            "rows",
-            "number of rows in its report; null if there was no report",
-        )
-        .align_right()
-        .with_cell(|step| {
-            step.output
-                .as_ref()
-                .and_then(|output| output.row_count)
-                .into()
-        }),
-        Column::new("command", "the command it runs")
-            .low_priority()
-            .with_cell(|step| step.command.clone().into()),
-        Column::new("summary", "the summary of its report")
-            .wide_only()
-            .with_cell(|step| step.summary().into()),
-        Column::new(
-            "message",
-            "why it was skipped or failed, or its output if that is not a report",
-        )
-        .no_truncate()
-        .with_cell(|step| step.message.clone().into()),
-    ],
+    columns: &fields!(|step| {
+        /// its name
+        step: step.name,
+        /// done, skipped (a condition was not met), failed, or not-run (an earlier step failed)
+        result: step.result.name(),
+        /// the command's exit code; null if it did not run
+        exit_code: step.output.as_ref().map(|output| i32::from(output.exit_code)),
+        /// how long it ran
+        [low_priority] duration: step.duration(),
+        /// number of rows in its report; null if there was no report
+        rows: step.output.as_ref().and_then(|output| output.row_count),
+        /// the command it runs
+        [low_priority] command,
+        /// the summary of its report
+        [wide_only] summary: step.summary(),
+        /// why it was skipped or failed, or its output if that is not a report
+        [no_truncate] message,
+    }),
     id: "step",
     shape: ReportShape::List,
     summary: &[

@@ -10,7 +10,7 @@ pub const MESSAGE: Column = Column::titled("Message").strip_namespace();
 pub const ERROR: Column = Column::titled("Error").showing("error");
 
 /// How many of a group's dead letters need a decision.
-pub const TO_DECIDE: Column = Column::titled("To decide").align_right();
+pub const TO_DECIDE: Column = Column::titled("To decide");
 
 /// A cell for [`TO_DECIDE`].
 pub fn decision_count_cell(count: i64) -> Cell {

@@ -12,7 +12,7 @@ use crate::domain::work_row::WorkState;
 use crate::error::{Error, Result};
 use crate::monitoring::health::vitals::{DiagnosedLane, ServiceVitals};
 use crate::monitoring::health::{CheckOptions, attention};
-use crate::output::format::{Column, Field, NestedRows, ReportKind, ReportShape, Summary};
+use crate::output::format::{Field, NestedRows, ReportKind, ReportShape, Summary, fields};
 use crate::store::Store;
 use crate::store::operator::activity::{self, OpenOperation};
 use crate::store::service::health::throughput::{self, TableCounter};
@@ -149,192 +149,113 @@ pub(super) fn summary(sample_count: u64) -> Summary {
     Summary::from_iter([("samples".to_owned(), json!(sample_count))])
 }
 
-const TABLE_COLUMNS: &[Field<WorkTableSample>] = &[
-    Column::new("table", "outbox, inbox or perspective").with_cell(|row| row.table.name().into()),
-    Column::new(
-        "waiting",
-        "unprocessed rows that are claimable, based on row state alone",
-    )
-    .align_right()
-    .with_cell(|row| row.count(WorkState::Waiting).into()),
-    Column::new("leased", "rows leased by an instance")
-        .align_right()
-        .with_cell(|row| row.count(WorkState::Leased).into()),
-    Column::new("retrying", "failed rows waiting for a retry")
-        .align_right()
-        .with_cell(|row| row.count(WorkState::Retrying).into()),
-    Column::new(
-        "scheduled",
-        "rows scheduled for later that have never failed",
-    )
-    .align_right()
-    .with_cell(|row| row.count(WorkState::Scheduled).into()),
-    Column::new("parked", "rows parked indefinitely")
-        .align_right()
-        .with_cell(|row| row.count(WorkState::Parked).into()),
-    Column::new(
-        "poison",
-        "rows in any state that have reached --min-attempts",
-    )
-    .align_right()
-    .with_cell(|row| row.counts.map(|counts| counts.poison).into()),
-    Column::new(
-        "oldest_waiting",
-        "when the oldest waiting row was stored, apart from idle work that is not late yet",
-    )
-    .with_cell(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
-    Column::new(
-        "oldest_due",
-        "when the oldest due row became due, whether or not it is leased",
-    )
-    .wide_only()
-    .with_cell(|row| row.counts.and_then(|counts| counts.oldest_due()).into()),
-    Column::new(
-        "stored",
-        "rows inserted since the previous sample, from the server's statistics; null if unknown",
-    )
-    .align_right()
-    .with_cell(|row| row.flow.map(|flow| flow.inserted).into()),
-    Column::new("taken", "rows deleted since the previous sample")
-        .align_right()
-        .with_cell(|row| row.flow.map(|flow| flow.deleted).into()),
-];
+const TABLE_COLUMNS: &[Field<WorkTableSample>] = &fields!(|row| {
+    /// outbox, inbox or perspective
+    table: row.table.name(),
+    /// unprocessed rows that are claimable, based on row state alone
+    waiting: row.count(WorkState::Waiting),
+    /// rows leased by an instance
+    leased: row.count(WorkState::Leased),
+    /// failed rows waiting for a retry
+    retrying: row.count(WorkState::Retrying),
+    /// rows scheduled for later that have never failed
+    scheduled: row.count(WorkState::Scheduled),
+    /// rows parked indefinitely
+    parked: row.count(WorkState::Parked),
+    /// rows in any state that have reached --min-attempts
+    poison: row.counts.map(|counts| counts.poison),
+    /// when the oldest waiting row was stored, apart from idle work that is not late yet
+    oldest_waiting: row.counts.and_then(|counts| counts.oldest_waiting),
+    /// when the oldest due row became due, whether or not it is leased
+    [wide_only] oldest_due: row.counts.and_then(|counts| counts.oldest_due()),
+    /// rows inserted since the previous sample, from the server's statistics; null if unknown
+    stored: row.flow.map(|flow| flow.inserted),
+    /// rows deleted since the previous sample
+    taken: row.flow.map(|flow| flow.deleted),
+});
 
-const REASON_COLUMNS: &[Field<(FailureReason, i64)>] = &[
-    Column::new("failure_reason", "the failure reason")
-        .with_cell(|(reason, _)| reason.to_string().into()),
-    Column::new(
-        "count",
-        "dead letters that are neither recovered nor given up",
-    )
-    .align_right()
-    .with_cell(|&(_, count)| count.into()),
-];
+const REASON_COLUMNS: &[Field<(FailureReason, i64)>] = &fields!(|(reason, count)| {
+    /// the failure reason
+    failure_reason: reason.to_string(),
+    /// dead letters that are neither recovered nor given up
+    count: *count,
+});
 
-const STREAM_COLUMNS: &[Field<DiagnosedLane>] = &[
-    Column::new("stream_id", "the stream; null if the row has none")
-        .with_cell(|row| row.lane.stream_id().into()),
-    Column::new("table", "the work table: outbox, inbox or perspective").with_cell(|row| {
-        Recorded::decode(&row.lane.position.table)
-            .short_name()
-            .into()
-    }),
-    Column::new(
-        "cause",
-        "why the head is not progressing, as in stream-diagnosis",
-    )
-    .with_cell(|row| row.cause.as_ref().map(WaitCause::name).into()),
-    Column::new(
-        "stalled",
-        "whether the head is stuck until someone intervenes",
-    )
-    .with_cell(|row| row.cause.as_ref().map(WaitCause::is_stalled).into()),
-    Column::new("since", "when the head was stored")
-        .with_cell(|row| row.lane.position.since.into()),
-    Column::new("message_id", "the message at the head of the stream")
-        .with_cell(|row| row.lane.position.head.into()),
-];
+const STREAM_COLUMNS: &[Field<DiagnosedLane>] = &fields!(|row| {
+    /// the stream; null if the row has none
+    stream_id: row.lane.stream_id(),
+    /// the work table: outbox, inbox or perspective
+    table: Recorded::decode(&row.lane.position.table).short_name(),
+    /// why the head is not progressing, as in stream-diagnosis
+    cause: row.cause.as_ref().map(WaitCause::name),
+    /// whether the head is stuck until someone intervenes
+    stalled: row.cause.as_ref().map(WaitCause::is_stalled),
+    /// when the head was stored
+    since: row.lane.position.since,
+    /// the message at the head of the stream
+    message_id: row.lane.position.head,
+});
 
-const OPERATION_COLUMNS: &[Field<OpenOperation>] = &[
-    Column::new("operation_id", "the operation")
-        .with_cell(|operation| operation.operation_id.into()),
-    Column::new("action", "what it does").with_cell(|operation| operation.action.as_str().into()),
-    Column::new("state", "awaiting-approval, planned or running")
-        .with_cell(|operation| operation.state.name().into()),
-    Column::new("actor", "who planned it").with_cell(|operation| operation.actor.clone().into()),
-    Column::new("started_at", "when it was planned")
-        .with_cell(|operation| operation.started_at.into()),
-    Column::new("matched", "number of items")
-        .align_right()
-        .with_cell(|operation| operation.matched.into()),
-    Column::new("done", "items changed")
-        .align_right()
-        .with_cell(|operation| operation.done.into()),
-    Column::new("skipped", "items skipped because of their state")
-        .align_right()
-        .with_cell(|operation| operation.skipped.into()),
-    Column::new("failed", "items that could not be changed")
-        .align_right()
-        .with_cell(|operation| operation.failed.into()),
-    Column::new("pending", "items not processed yet")
-        .align_right()
-        .with_cell(|operation| operation.pending.into()),
-];
+const OPERATION_COLUMNS: &[Field<OpenOperation>] = &fields!(|operation| {
+    /// the operation
+    operation_id,
+    /// what it does
+    action: operation.action.as_str(),
+    /// awaiting-approval, planned or running
+    state: operation.state.name(),
+    /// who planned it
+    actor,
+    /// when it was planned
+    started_at,
+    /// number of items
+    matched,
+    /// items changed
+    done,
+    /// items skipped because of their state
+    skipped,
+    /// items that could not be changed
+    failed,
+    /// items not processed yet
+    pending,
+});
 
 pub static KIND: ReportKind<Sample> = ReportKind {
     name: "watch-sample",
     version: 1,
     doc: "One service at one moment",
-    columns: &[
-        Column::new("service", "schema of the service")
-            .with_cell(|sample| sample.vitals.service.clone().into()),
-        Column::new("at", "when the sample was taken, by the server's clock")
-            .with_cell(|sample| sample.vitals.now.into()),
-        Column::new(
-            "since",
-            "when the previous sample was taken; null for the first sample",
-        )
-        .with_cell(|sample| sample.previous_sample_at.into()),
-        Column::nested(
-            "needs",
-            "problems that need attention, most urgent first, followed by checks with no result",
-            &attention::COLUMNS,
-        )
-        .with_cell(|sample| attention::to_rows(&sample.vitals.check_results).into()),
-        Column::nested(
-            "tables",
-            "the work tables; null if they could not be read",
-            &TABLE_COLUMNS,
-        )
-        .with_cell(|sample| sample.work_table_rows().into()),
-        Column::new(
-            "died",
-            "dead letters added since the previous sample, from the server's statistics; null if \
-             unknown",
-        )
-        .with_cell(|sample| sample.new_dead_letters().into()),
-        Column::nested(
-            "reasons",
-            "dead letters by reason, most frequent first; null if the service doesn't keep dead \
-             letters",
-            &REASON_COLUMNS,
-        )
-        .with_cell(|sample| sample.reason_rows().into()),
-        Column::new("blocked_streams", "stream heads that block later rows")
-            .with_cell(|sample| sample.vitals.survey().map(|survey| survey.blocked).into()),
-        Column::new(
-            "stalled_streams",
-            "stream heads that are stuck until someone intervenes",
-        )
-        .with_cell(|sample| sample.vitals.survey().map(|survey| survey.stalled).into()),
-        Column::new(
-            "partial",
-            "whether the stream scan was incomplete, so there may be more",
-        )
-        .with_cell(|sample| sample.is_partial().into()),
-        Column::nested(
-            "worst_streams",
-            "the ten blocked or stalled streams with the oldest heads",
-            &STREAM_COLUMNS,
-        )
-        .with_cell(|sample| {
-            NestedRows::new(STREAM_COLUMNS, sample.vitals.diagnosed_lanes()).into()
-        }),
-        Column::new("instances_live", "live instances")
-            .with_cell(|sample| sample.vitals.instance_counts().map(|(live, _)| live).into()),
-        Column::new(
-            "instances_gone",
-            "registered instances that are no longer live",
-        )
-        .with_cell(|sample| sample.vitals.instance_counts().map(|(_, gone)| gone).into()),
-        Column::nested(
-            "operations",
-            "the ten latest planned or running operations; null if the role can't read the audit \
-             log",
-            &OPERATION_COLUMNS,
-        )
-        .with_cell(|sample| sample.operation_rows().into()),
-    ],
+    columns: &fields!(|sample| {
+        /// schema of the service
+        service: sample.vitals.service,
+        /// when the sample was taken, by the server's clock
+        at: sample.vitals.now,
+        /// when the previous sample was taken; null for the first sample
+        since: sample.previous_sample_at,
+        /// problems that need attention, most urgent first, followed by checks with no result
+        [rows_of(&attention::COLUMNS)] needs: attention::to_rows(&sample.vitals.check_results),
+        /// the work tables; null if they could not be read
+        [rows_of(&TABLE_COLUMNS)] tables: sample.work_table_rows(),
+        /// dead letters added since the previous sample, from the server's statistics; null if
+        /// unknown
+        died: sample.new_dead_letters(),
+        /// dead letters by reason, most frequent first; null if the service doesn't keep dead
+        /// letters
+        [rows_of(&REASON_COLUMNS)] reasons: sample.reason_rows(),
+        /// stream heads that block later rows
+        blocked_streams: sample.vitals.survey().map(|survey| survey.blocked),
+        /// stream heads that are stuck until someone intervenes
+        stalled_streams: sample.vitals.survey().map(|survey| survey.stalled),
+        /// whether the stream scan was incomplete, so there may be more
+        partial: sample.is_partial(),
+        /// the ten blocked or stalled streams with the oldest heads
+        [rows_of(&STREAM_COLUMNS)]
+        worst_streams: NestedRows::new(STREAM_COLUMNS, sample.vitals.diagnosed_lanes()),
+        /// live instances
+        instances_live: sample.vitals.instance_counts().map(|(live, _)| live),
+        /// registered instances that are no longer live
+        instances_gone: sample.vitals.instance_counts().map(|(_, gone)| gone),
+        /// the ten latest planned or running operations; null if the role can't read the audit log
+        [rows_of(&OPERATION_COLUMNS)] operations: sample.operation_rows(),
+    }),
     id: "service",
     shape: ReportShape::Record,
     summary: &[("samples", "number of samples")],

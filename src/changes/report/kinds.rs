@@ -6,7 +6,7 @@ use uuid::Uuid;
 use crate::changes::engine::preview::PlanGroup;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget};
 use crate::domain::redact::redact_row;
-use crate::output::format::{Cell, Column, Field, ReportKind, ReportShape};
+use crate::output::format::{Cell, Field, ReportKind, ReportShape, fields};
 use crate::store::operator::bulk::ResultGroup;
 
 pub struct ChangeItemRow {
@@ -30,73 +30,48 @@ pub struct ResultRow {
     pub(super) group: ResultGroup,
 }
 
-const ITEM_COLUMNS: &[Field<ChangeItemRow>] = &[
-    Column::new(
-        "id",
-        "the id as specified; `-o ids` prints only items that are done (in a preview, pending)",
+const ITEM_COLUMNS: &[Field<ChangeItemRow>] = &fields!(|item| {
+    /// the id as specified; `-o ids` prints only items that are done (in a preview, pending)
+    id: item.outcome.requested_id.as_str(),
+    /// the requested action
+    [wide_only] action: item.action.name(),
+    /// outbox, inbox, perspective or broker
+    table: item.target().map(|target| target.source_table.as_str()),
+    /// done, skipped, failed or pending; in a preview, pending means the item would be changed
+    [ids_only_for(&["done", "pending"])] result: item.outcome.result.name(),
+    /// stable code for why the item was not changed
+    code: item.outcome.code,
+    /// the message id (event_work_id for a perspective event)
+    [wide_only] message_id: item.target().map(|target| target.message_id),
+    /// the dead letter id, if any
+    [wide_only] dead_letter_id: item.target().and_then(|target| target.dead_letter_id),
+    /// the stream id
+    [wide_only] stream_id: item.target().and_then(|target| target.stream_id),
+    /// columns of a replayed row that could not be restored
+    [wide_only] lost: lost_columns_cell(&item.outcome),
+    /// the state of the row after the change
+    [wide_only] after: after_cell(item),
+    /// warnings about the item; table output prints the important ones to standard error
+    [wide_only] warnings: warnings_cell(item),
+    /// what was done, or why the item was not changed
+    [no_truncate] message: item.outcome.message(),
+});
+
+fn after_cell(item: &ChangeItemRow) -> Cell {
+    match &item.outcome.after {
+        Value::Null => Cell::None,
+        after => Cell::Json(redact_row(after.clone())),
+    }
+}
+
+fn warnings_cell(item: &ChangeItemRow) -> Cell {
+    let warnings = item.outcome.warnings.iter();
+    Cell::List(
+        warnings
+            .map(|warning| warning.about_one.to_string())
+            .collect(),
     )
-    .with_cell(|item| item.outcome.requested_id.as_str().into()),
-    Column::new("action", "the requested action")
-        .wide_only()
-        .with_cell(|item| item.action.name().into()),
-    Column::new("table", "outbox, inbox, perspective or broker").with_cell(|item| {
-        item.target()
-            .map(|target| target.source_table.as_str())
-            .into()
-    }),
-    Column::new(
-        "result",
-        "done, skipped, failed or pending; in a preview, pending means the item would be changed",
-    )
-    .ids_only_for(&["done", "pending"])
-    .with_cell(|item| item.outcome.result.name().into()),
-    Column::new("code", "stable code for why the item was not changed")
-        .with_cell(|item| item.outcome.code.clone().into()),
-    Column::new(
-        "message_id",
-        "the message id (event_work_id for a perspective event)",
-    )
-    .wide_only()
-    .with_cell(|item| item.target().map(|target| target.message_id).into()),
-    Column::new("dead_letter_id", "the dead letter id, if any")
-        .wide_only()
-        .with_cell(|item| {
-            item.target()
-                .and_then(|target| target.dead_letter_id)
-                .into()
-        }),
-    Column::new("stream_id", "the stream id")
-        .wide_only()
-        .with_cell(|item| item.target().and_then(|target| target.stream_id).into()),
-    Column::new(
-        "lost",
-        "columns of a replayed row that could not be restored",
-    )
-    .wide_only()
-    .with_cell(|item| lost_columns_cell(&item.outcome)),
-    Column::new("after", "the state of the row after the change")
-        .wide_only()
-        .with_cell(|item| match &item.outcome.after {
-            Value::Null => Cell::None,
-            after => Cell::Json(redact_row(after.clone())),
-        }),
-    Column::new(
-        "warnings",
-        "warnings about the item; table output prints the important ones to standard error",
-    )
-    .wide_only()
-    .with_cell(|item| {
-        let warnings = item.outcome.warnings.iter();
-        Cell::List(
-            warnings
-                .map(|warning| warning.about_one.to_string())
-                .collect(),
-        )
-    }),
-    Column::new("message", "what was done, or why the item was not changed")
-        .no_truncate()
-        .with_cell(|item| item.outcome.message().into()),
-];
+}
 
 const ITEM_SUMMARY_FIELDS: &[(&str, &str)] = &[
     (
@@ -148,43 +123,23 @@ pub static PLAN: ReportKind<PlanRow> = ReportKind {
     name: "plan",
     version: 2,
     doc: "A group of items in a planned change",
-    columns: &[
-        Column::new(
-            "operation_id",
-            "the id of the planned operation; null if the plan is not saved",
-        )
-        .wide_only()
-        .with_cell(|row| row.operation.into()),
-        Column::new(
-            "by",
-            "all, table, reason, type, canary (changed first), streams, signature, objection (why \
-             items would be skipped), warning, would be done, or sample",
-        )
-        .with_cell(|row| row.group.property.into()),
-        Column::new(
-            "value",
-            "the value the group shares, such as a table, reason or objection code",
-        )
-        .with_cell(|row| row.group.value.as_str().into()),
-        Column::new("count", "number of items")
-            .align_right()
-            .with_cell(|row| row.group.span.count.into()),
-        Column::new(
-            "at_least",
-            "whether the count is a lower bound, because only a sample was checked",
-        )
-        .with_cell(|row| row.group.is_lower_bound.into()),
-        Column::new(
-            "oldest_at",
-            "when the oldest item was dead-lettered or stored",
-        )
-        .with_cell(|row| row.group.span.oldest_at.into()),
-        Column::new(
-            "newest_at",
-            "when the newest item was dead-lettered or stored",
-        )
-        .with_cell(|row| row.group.span.newest_at.into()),
-    ],
+    columns: &fields!(|row| {
+        /// the id of the planned operation; null if the plan is not saved
+        [wide_only] operation_id: row.operation,
+        /// all, table, reason, type, canary (changed first), streams, signature, objection (why
+        /// items would be skipped), warning, would be done, or sample
+        by: row.group.property,
+        /// the value the group shares, such as a table, reason or objection code
+        value: row.group.value.as_str(),
+        /// number of items
+        count: row.group.span.count,
+        /// whether the count is a lower bound, because only a sample was checked
+        at_least: row.group.is_lower_bound,
+        /// when the oldest item was dead-lettered or stored
+        oldest_at: row.group.span.oldest_at,
+        /// when the newest item was dead-lettered or stored
+        newest_at: row.group.span.newest_at,
+    }),
     id: "operation_id",
     shape: ReportShape::List,
     summary: &[
@@ -222,24 +177,18 @@ pub static RESULTS: ReportKind<ResultRow> = ReportKind {
     name: "operation-results",
     version: 1,
     doc: "Items of an operation, grouped by result",
-    columns: &[
-        Column::new("operation_id", "the operation id")
-            .wide_only()
-            .with_cell(|row| row.operation.into()),
-        Column::new("result", "done, skipped, failed or pending")
-            .with_cell(|row| row.group.result.as_str().into()),
-        Column::new("code", "stable code for why the items were not changed")
-            .with_cell(|row| row.group.code.clone().into()),
-        Column::new("count", "number of items")
-            .align_right()
-            .with_cell(|row| row.group.count.into()),
-        Column::new(
-            "message",
-            "what was done to the first item, or why it was not changed",
-        )
-        .no_truncate()
-        .with_cell(|row| row.group.message.clone().into()),
-    ],
+    columns: &fields!(|row| {
+        /// the operation id
+        [wide_only] operation_id: row.operation,
+        /// done, skipped, failed or pending
+        result: row.group.result.as_str(),
+        /// stable code for why the items were not changed
+        code: row.group.code,
+        /// number of items
+        count: row.group.count,
+        /// what was done to the first item, or why it was not changed
+        [no_truncate] message: row.group.message,
+    }),
     id: "operation_id",
     shape: ReportShape::List,
     summary: &[

@@ -4,7 +4,7 @@ use clap::Args;
 
 use crate::error::{ExitStatus, Result};
 use crate::flags::time::parse_bound;
-use crate::output::format::{Column, Format, ReportKind, ReportShape, Summary};
+use crate::output::format::{Format, ReportKind, ReportShape, Summary, fields};
 use crate::output::terminal::output_error;
 use crate::session::context::Context;
 use crate::store::operator::audit::{self, AuditRecord};
@@ -59,27 +59,20 @@ pub static KIND: ReportKind<AuditRecord> = ReportKind {
     name: "audit-records",
     version: 1,
     doc: "One audit log entry, chained to the previous entry by its hash",
-    columns: &[
-        Column::new("sequence", "sequence number, starting at 1")
-            .align_right()
-            .with_cell(|record| record.sequence.into()),
-        Column::new("recorded_at", "when the entry was written")
-            .with_cell(|record| record.recorded_at.into()),
-        Column::new("operation_id", "ID of the related operation")
-            .with_cell(|record| record.operation_id.into()),
-        Column::new(
-            "previous_hash",
-            "hash of the previous entry, in hexadecimal",
-        )
-        .with_cell(|record| hex::encode(&record.previous_hash).into()),
-        Column::new(
-            "hash",
-            "SHA-256 of the previous hash, sequence, newline and body, in hexadecimal",
-        )
-        .with_cell(|record| hex::encode(&record.hash).into()),
-        Column::new("body", "the JSON text that was hashed")
-            .with_cell(|record| record.body.clone().into()),
-    ],
+    columns: &fields!(|record| {
+        /// sequence number, starting at 1
+        sequence,
+        /// when the entry was written
+        recorded_at,
+        /// ID of the related operation
+        operation_id,
+        /// hash of the previous entry, in hexadecimal
+        previous_hash: hex::encode(&record.previous_hash),
+        /// SHA-256 of the previous hash, sequence, newline and body, in hexadecimal
+        hash: hex::encode(&record.hash),
+        /// the JSON text that was hashed
+        body,
+    }),
     id: "operation_id",
     shape: ReportShape::List,
     summary: &[],

@@ -28,7 +28,7 @@ use crate::flags::named_value::NamedValueParser;
 use crate::input::unicode::SAVE_AS_UTF8_HINT;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, Field, NestedRows, NextStep, ReportKind, ReportShape, Summary,
+    Cell, Column, Field, NestedRows, NextStep, ReportKind, ReportShape, Summary, fields,
 };
 use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::other_ids;
@@ -540,116 +540,72 @@ fn rules_cell(row: &ClassificationRow) -> Cell {
     }
 }
 
-const TRIED_RULE_COLUMNS: &[Field<TriedRule>] = &[
-    Column::new(
-        "rule",
-        "rule name; rules are listed in evaluation order, up to the one that matched",
-    )
-    .with_cell(|tried| tried.rule.clone().into()),
-    Column::new(
-        "configured",
-        "whether the rule comes from the configuration",
-    )
-    .with_cell(|tried| tried.is_configured.into()),
-    Column::new("verdict", "the rule's verdict; null if it did not match")
-        .with_cell(|tried| verdict_name_cell(tried.judgement.as_ref())),
-    Column::new(
-        "about",
-        "why the rule matched, or what it covers; for a configured rule, the condition that did \
-         not match",
-    )
-    .no_truncate()
-    .with_cell(|tried| rule_explanation(tried).into()),
-];
+const TRIED_RULE_COLUMNS: &[Field<TriedRule>] = &fields!(|tried| {
+    /// rule name; rules are listed in evaluation order, up to the one that matched
+    rule,
+    /// whether the rule comes from the configuration
+    configured: tried.is_configured,
+    /// the rule's verdict; null if it did not match
+    verdict: verdict_name_cell(tried.judgement.as_ref()),
+    /// why the rule matched, or what it covers; for a configured rule, the condition that did not
+    /// match
+    [no_truncate] about: rule_explanation(tried),
+});
 
 pub static KIND: ReportKind<ClassificationRow> = ReportKind {
     name: "classification",
     version: 1,
     doc: "The verdict for one error from a work row, a dead letter or standard input",
-    columns: &[
-        Column::service().with_cell(|row| row.service.clone().into()),
-        Column::new(
-            "verdict",
-            "retry, compensate, quarantine, probe or page; null if nothing has failed",
-        )
-        .with_cell(|row| verdict_name_cell(row.judgement.as_ref())),
-        Column::new("rule", "the rule that matched")
-            .with_cell(|row| rule_cell(row.judgement.as_ref())),
-        Column::new("why", "why the rule matched").with_cell(|row| row.why().into()),
-        Column::new(
-            "table",
-            "the row's work table, or the dead letter's source table",
-        )
-        .with_cell(|row| row.table.clone().into()),
-        Column::new(
-            "message_id",
-            "message ID (event_work_id for a perspective event)",
-        )
-        .with_cell(|row| row.message_id.into()),
-        Column::new("dead_letter_id", "dead letter ID; null for a work row")
-            .with_cell(|row| row.dead_letter_id.into()),
-        Column::new(
-            "message_type",
-            "message type, or the perspective name for a projection",
-        )
-        .with_cell(|row| row.message_type.clone().into()),
-        Column::new("failure_reason", "failure reason reported by the service")
-            .with_cell(|row| row.reason.map(|reason| reason.to_string()).into()),
-        Column::new("status", "the HTTP-like status in the error text")
-            .with_cell(|row| row.status.map(i32::from).into()),
-        Column::new(
-            "exceptions",
-            "exception types in the error text, innermost first",
-        )
-        .with_cell(exceptions_cell),
-        Column::new("signature", "error signature").with_cell(|row| row.signature.clone().into()),
-        Column::new("error", "first line of the error")
-            .with_cell(|row| first_line_cell(row.error.as_deref())),
-        Column::new(
-            "attempts",
-            "number of attempts; for a projection, the number of failures, if tracked",
-        )
-        .with_cell(|row| row.attempts.into()),
-        Column::new("attempts_enough", "maximum attempts for a transient error")
-            .with_cell(|row| row.limits.attempts.into()),
-        ATTEMPTS_USED_UP.with_cell(|row| attempts_used_up_cell(row.judgement.as_ref())),
-        Column::new(
-            "seen",
-            "number of failures attributed to this error. Counts this row's attempts (a row keeps \
-             only its last error) and those of the message's other dead letters with the same \
-             table and signature, even if whizbang replayed them and the service has since deleted \
-             them",
-        )
-        .with_cell(|row| row.same_error_count.into()),
-        Column::new(
-            "seen_is_poison",
-            "number of identical failures at which a message counts as poison",
-        )
-        .with_cell(|row| row.limits.same_error.into()),
-        Column::new(
-            "after_retries",
-            "what to do when a transient error is past its deadline",
-        )
-        .with_cell(|row| row.limits.after_retries.name().into()),
-        Column::new(
-            "observation_count",
-            "number of times the message was received, if the service tracks it; duplicates are \
-             not failures and don't affect the verdict",
-        )
-        .with_cell(|row| row.observation_count.into()),
-        Column::new("deadline", "the deadline, if specified")
-            .future_time()
-            .with_cell(|row| row.deadline.into()),
-        Column::new("breaker", "closed, half-open or open, if specified")
-            .with_cell(|row| row.breaker.map(breaker_name).into()),
-        Column::nested(
-            "rules",
-            "the rules that were evaluated",
-            &TRIED_RULE_COLUMNS,
-        )
-        .with_cell(rules_cell),
-        CAUSE.with_cell(|row| cause_cell(row.judgement.as_ref())),
-    ],
+    columns: &fields!(|row| {
+        Column::SERVICE: row.service,
+        /// retry, compensate, quarantine, probe or page; null if nothing has failed
+        verdict: verdict_name_cell(row.judgement.as_ref()),
+        /// the rule that matched
+        rule: rule_cell(row.judgement.as_ref()),
+        /// why the rule matched
+        why: row.why(),
+        /// the row's work table, or the dead letter's source table
+        table,
+        /// message ID (event_work_id for a perspective event)
+        message_id,
+        /// dead letter ID; null for a work row
+        dead_letter_id,
+        /// message type, or the perspective name for a projection
+        message_type,
+        /// failure reason reported by the service
+        failure_reason: row.reason.map(|reason| reason.to_string()),
+        /// the HTTP-like status in the error text
+        status: row.status.map(i32::from),
+        /// exception types in the error text, innermost first
+        exceptions: exceptions_cell(row),
+        /// error signature
+        signature,
+        /// first line of the error
+        error: first_line_cell(row.error.as_deref()),
+        /// number of attempts; for a projection, the number of failures, if tracked
+        attempts,
+        /// maximum attempts for a transient error
+        attempts_enough: row.limits.attempts,
+        ATTEMPTS_USED_UP: attempts_used_up_cell(row.judgement.as_ref()),
+        /// number of failures attributed to this error. Counts this row's attempts (a row keeps
+        /// only its last error) and those of the message's other dead letters with the same table
+        /// and signature, even if whizbang replayed them and the service has since deleted them
+        seen: row.same_error_count,
+        /// number of identical failures at which a message counts as poison
+        seen_is_poison: row.limits.same_error,
+        /// what to do when a transient error is past its deadline
+        after_retries: row.limits.after_retries.name(),
+        /// number of times the message was received, if the service tracks it; duplicates are not
+        /// failures and don't affect the verdict
+        observation_count,
+        /// the deadline, if specified
+        [future_time] deadline,
+        /// closed, half-open or open, if specified
+        breaker: row.breaker.map(breaker_name),
+        /// the rules that were evaluated
+        [rows_of(&TRIED_RULE_COLUMNS)] rules: rules_cell(row),
+        CAUSE: cause_cell(row.judgement.as_ref()),
+    }),
     id: "message_id",
     shape: ReportShape::Record,
     summary: &[],

@@ -9,7 +9,7 @@ use crate::base::sentences::{as_sentence, capitalize};
 use crate::base::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
-use crate::output::format::{Column, Entry, Mark, ReportKind, ReportShape, Screen, Summary, Text};
+use crate::output::format::{Entry, Mark, ReportKind, ReportShape, Screen, Summary, Text, fields};
 use crate::output::terminal::Console;
 use crate::settings::{self, ConfigFinding, ConfigSeverity, Env};
 
@@ -97,14 +97,14 @@ pub static KIND: ReportKind<ConfigFinding> = ReportKind {
     name: "config-finding",
     version: 1,
     doc: "One finding about the configuration",
-    columns: &[
-        Column::new("status", "ok, warning or problem (commands fail)")
-            .with_cell(|finding| status_name(finding).into()),
-        Column::new("finding", "description of the finding")
-            .with_cell(|finding| finding.message.clone().into()),
-        Column::new("remedies", "suggested fixes")
-            .with_cell(|finding| finding.remedies.clone().into()),
-    ],
+    columns: &fields!(|finding| {
+        /// ok, warning or problem (commands fail)
+        status: status_name(finding),
+        /// description of the finding
+        finding: finding.message,
+        /// suggested fixes
+        remedies,
+    }),
     id: "status",
     shape: ReportShape::List,
     summary: &[

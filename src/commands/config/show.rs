@@ -4,7 +4,7 @@ use clap::Args;
 
 use crate::error::{ExitStatus, Result};
 use crate::flags::global::GlobalArgs;
-use crate::output::format::{Column, ReportKind, ReportShape, Screen, Summary, Text};
+use crate::output::format::{ReportKind, ReportShape, Screen, Summary, Text, fields};
 use crate::output::terminal::Console;
 use crate::settings::{Env, SettingRow, Settings, resolve};
 
@@ -68,17 +68,15 @@ pub static KIND: ReportKind<SettingRow> = ReportKind {
     name: "setting",
     version: 1,
     doc: "One effective setting",
-    columns: &[
-        Column::new("setting", "setting name").with_cell(|row| row.key.into()),
-        Column::new("value", "setting value; passwords are never shown")
-            .with_cell(|row| row.value.clone().into()),
-        Column::new(
-            "origin",
-            "source of the value: a flag, an environment variable, a profile, the configuration \
-             file or the default",
-        )
-        .with_cell(|row| row.origin.clone().into()),
-    ],
+    columns: &fields!(|row| {
+        /// setting name
+        setting: row.key,
+        /// setting value; passwords are never shown
+        value,
+        /// source of the value: a flag, an environment variable, a profile, the configuration file
+        /// or the default
+        origin,
+    }),
     id: "setting",
     shape: ReportShape::List,
     summary: &[],

@@ -9,7 +9,7 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, Field, InService, ReportKind, ReportShape, Summary, Tone,
+    Cell, Field, InService, ReportKind, ReportShape, Summary, Tone, fields,
 };
 use crate::reporting::columns::ERROR;
 use crate::reporting::error_cells::{first_line_cell, short_headline};
@@ -135,84 +135,53 @@ fn campaign_cell<T: Into<Cell>>(cohort: &HeldCohort, field: fn(&Campaign) -> T) 
     cohort.campaign.as_ref().map(field).into()
 }
 
-const TABLE: &[Field<InService<HeldCohort>>] = &[
-    Column::titled("Fingerprint")
-        .no_truncate()
-        .with_cell(|cohort| Cell::text(&cohort.fingerprint).toned(Tone::Muted)),
-    Column::titled("Waiting")
-        .align_right()
-        .with_cell(|cohort| cohort.held_count.into()),
-    Column::titled("Campaign").with_cell(|cohort| status_cell(cohort)),
-    Column::titled("Probes")
-        .medium_priority()
-        .with_cell(|cohort| campaign_cell(cohort, describe_probes)),
-    ERROR.with_cell(|cohort| first_line_cell(cohort.error.as_deref())),
-];
+const TABLE: &[Field<InService<HeldCohort>>] = &fields!(|cohort| {
+    [no_truncate] "Fingerprint": Cell::text(&cohort.fingerprint).toned(Tone::Muted),
+    "Waiting": cohort.held_count,
+    "Campaign": status_cell(cohort),
+    [medium_priority] "Probes": campaign_cell(cohort, describe_probes),
+    ERROR: first_line_cell(cohort.error.as_deref()),
+});
 
 pub static KIND: ReportKind<InService<HeldCohort>> = ReportKind {
     name: "campaign",
     version: 1,
     doc: "The service's canary campaign for one error and build, or an error with held dead \
           letters but no campaign",
-    columns: &[
+    columns: &fields!(|cohort| {
         InService::SERVICE,
-        Column::new("fingerprint", "error fingerprint computed by the service")
-            .with_cell(|cohort| cohort.fingerprint.clone().into()),
-        Column::new(
-            "verdict",
-            "probe result: pending, pass, fail, mixed or unknown; null if there is no campaign",
-        )
-        .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.verdict.name())),
-        Column::new(
-            "held",
-            "number of dead letters the service still holds for this error, excluding those with \
-             an operator decision",
-        )
-        .align_right()
-        .with_cell(|cohort| cohort.held_count.into()),
-        Column::new("wave", "current release wave")
-            .align_right()
-            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.wave)),
-        Column::new("started_at", "when the campaign started")
-            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.started_at)),
-        Column::new("generation", "generation that runs the campaign")
-            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.generation.clone())),
-        Column::new(
-            "running",
-            "whether the service is requeuing dead letters automatically, or is about to",
-        )
-        .with_cell(|cohort| cohort.is_running().into()),
-        Column::new("probes", "number of dead letters used as probes")
-            .align_right()
-            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.probe_count)),
-        Column::new("probes_succeeded", "number of probes that succeeded")
-            .align_right()
-            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.succeeded_count)),
-        Column::new("probes_failed", "number of probes that failed again")
-            .align_right()
-            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.failed_count)),
-        Column::new("verdict_at", "when the verdict was reached")
-            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.verdict_at)),
-        Column::new("wave_started_at", "when the wave started")
-            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.wave_started_at)),
-        Column::new(
-            "error",
-            "first line of the most common error among the held dead letters",
-        )
-        .with_cell(|cohort| first_line_cell(cohort.error.as_deref())),
-        Column::new(
-            "stands",
-            "description of the current status and the next step",
-        )
-        .with_cell(|cohort| cohort.describe().into()),
-        Column::new(
-            "what_happens",
-            "status and next step, with the most common error among the held dead letters",
-        )
-        .no_truncate()
-        .table_only()
-        .with_cell(|cohort| describe_status_with_error(cohort).into()),
-    ],
+        /// error fingerprint computed by the service
+        fingerprint,
+        /// probe result: pending, pass, fail, mixed or unknown; null if there is no campaign
+        verdict: campaign_cell(cohort, |campaign| campaign.verdict.name()),
+        /// number of dead letters the service still holds for this error, excluding those with an
+        /// operator decision
+        held: cohort.held_count,
+        /// current release wave
+        wave: campaign_cell(cohort, |campaign| campaign.wave),
+        /// when the campaign started
+        started_at: campaign_cell(cohort, |campaign| campaign.started_at),
+        /// generation that runs the campaign
+        generation: campaign_cell(cohort, |campaign| campaign.generation.clone()),
+        /// whether the service is requeuing dead letters automatically, or is about to
+        running: cohort.is_running(),
+        /// number of dead letters used as probes
+        probes: campaign_cell(cohort, |campaign| campaign.probe_count),
+        /// number of probes that succeeded
+        probes_succeeded: campaign_cell(cohort, |campaign| campaign.succeeded_count),
+        /// number of probes that failed again
+        probes_failed: campaign_cell(cohort, |campaign| campaign.failed_count),
+        /// when the verdict was reached
+        verdict_at: campaign_cell(cohort, |campaign| campaign.verdict_at),
+        /// when the wave started
+        wave_started_at: campaign_cell(cohort, |campaign| campaign.wave_started_at),
+        /// first line of the most common error among the held dead letters
+        error: first_line_cell(cohort.error.as_deref()),
+        /// description of the current status and the next step
+        stands: cohort.describe(),
+        /// status and next step, with the most common error among the held dead letters
+        [no_truncate, table_only] what_happens: describe_status_with_error(cohort),
+    }),
     id: "fingerprint",
     shape: ReportShape::Table(TABLE),
     summary: &[],

@@ -26,7 +26,7 @@ use crate::domain::text_search::ContentSearch;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::{SuggestedCommand, command, quote};
-use crate::output::format::{Column, Format, InService, ReportKind, ReportShape, Summary};
+use crate::output::format::{Format, InService, ReportKind, ReportShape, Summary, fields};
 use crate::reporting::answer::show_answer;
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -452,69 +452,34 @@ pub static KIND: ReportKind<InService<SearchLine>> = ReportKind {
     name: "found",
     version: 2,
     doc: "Rows from one source that match the text in the same field",
-    columns: &[
+    columns: &fields!(|line| {
         InService::SERVICE,
-        Column::new("count", "number of matches")
-            .align_right()
-            .with_cell(|line| line.group.count().into()),
-        Column::new(
-            "place",
-            "where the matches are: dead-letters, outbox, inbox, perspective or events; for an ID, \
-             also event, stream, operation, schedule, instance, record or saga",
-        )
-        .with_cell(|line| line.group.place_name().into()),
-        Column::new(
-            "found_in",
-            "the field that matched: id, error, notes, ticket or a path in `--where` syntax",
-        )
-        .wide_only()
-        .with_cell(|line| line.group.found_in().into()),
-        Column::new("at", "when the newest match was dead-lettered or stored")
-            .wide_only()
-            .with_cell(|line| {
-                line.group
-                    .hits()
-                    .iter()
-                    .map(|hit| hit.created_at)
-                    .max()
-                    .into()
-            }),
-        Column::new(
-            "standing",
-            "status of the matches, with counts if they differ",
-        )
-        .wide_only()
-        .with_cell(|line| line.group.status().into()),
-        Column::new(
-            "id",
-            "ID of the first match (failed messages first, then newest)",
-        )
-        .wide_only()
-        .with_cell(|line| line.group.first_id().into()),
-        Column::new("ids", "IDs of all matches")
-            .wide_only()
-            .with_cell(|line| line.group.ids().into()),
-        Column::new(
-            "message_type",
-            "message type of the first match, or the perspective name for a projection",
-        )
-        .wide_only()
-        .with_cell(|line| line.group.first_message_type().into()),
-        Column::new("stream_id", "stream ID of the first match")
-            .wide_only()
-            .with_cell(|line| line.group.first_stream_id().into()),
-        Column::new("summary", "the type, tenant and status of the matches")
-            .table_only()
-            .with_cell(|line| line.group.summary().into()),
-        Column::new(
-            "next",
-            "the next command to run, and what to know before running it",
-        )
-        .with_cell(|line| line.group.next_lines(&line.service, &line.query).into()),
-        Column::new("tenants", "tenants of the matches")
-            .wide_only()
-            .with_cell(|line| line.group.tenants().into()),
-    ],
+        /// number of matches
+        count: line.group.count(),
+        /// where the matches are: dead-letters, outbox, inbox, perspective or events; for an ID,
+        /// also event, stream, operation, schedule, instance, record or saga
+        place: line.group.place_name(),
+        /// the field that matched: id, error, notes, ticket or a path in `--where` syntax
+        [wide_only] found_in: line.group.found_in(),
+        /// when the newest match was dead-lettered or stored
+        [wide_only] at: line.group.hits().iter().map(|hit| hit.created_at).max(),
+        /// status of the matches, with counts if they differ
+        [wide_only] standing: line.group.status(),
+        /// ID of the first match (failed messages first, then newest)
+        [wide_only] id: line.group.first_id(),
+        /// IDs of all matches
+        [wide_only] ids: line.group.ids(),
+        /// message type of the first match, or the perspective name for a projection
+        [wide_only] message_type: line.group.first_message_type(),
+        /// stream ID of the first match
+        [wide_only] stream_id: line.group.first_stream_id(),
+        /// the type, tenant and status of the matches
+        [table_only] summary: line.group.summary(),
+        /// the next command to run, and what to know before running it
+        next: line.group.next_lines(&line.service, &line.query),
+        /// tenants of the matches
+        [wide_only] tenants: line.group.tenants(),
+    }),
     id: "id",
     shape: ReportShape::List,
     summary: &[

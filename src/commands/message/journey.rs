@@ -21,7 +21,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::{
-    Cell, Column, Field, NextStep, ReportKind, ReportShape, Screen, Summary, Tone, short_type,
+    Cell, Field, NextStep, ReportKind, ReportShape, Screen, Summary, Tone, fields, short_type,
 };
 use crate::reporting::columns::MESSAGE;
 use crate::reporting::other_ids;
@@ -466,69 +466,46 @@ fn summary(
         .collect()
 }
 
-const TABLE: &[Field<JourneyStep>] = &[
-    Column::titled("").with_cell(|step| if step.is_requested { "*" } else { "" }.into()),
-    Column::titled("When").with_cell(|step| Cell::from(step.time).toned(Tone::Muted)),
-    Column::titled("Profile").with_cell(|step| step.profile.as_str().into()),
-    Column::titled("Service")
-        .low_priority()
-        .with_cell(|step| step.service.as_str().into()),
-    MESSAGE.with_cell(|step| step.message_type.clone().into()),
-    Column::titled("ID")
-        .low_priority()
-        .with_cell(|step| step.message_id.into()),
-    Column::titled("Step").with_cell(|step| {
-        let is_failure = matches!(step.stage, JourneyStage::Failing | JourneyStage::Died);
-        Cell::text(step.stage.label()).toned(is_failure.then_some(Tone::Urgent))
-    }),
-    Column::titled("Detail")
-        .with_cell(|step| step.error.as_deref().or(step.detail.as_deref()).into()),
-];
+const TABLE: &[Field<JourneyStep>] = &fields!(|step| {
+    "": if step.is_requested { "*" } else { "" },
+    "When": Cell::from(step.time).toned(Tone::Muted),
+    "Profile": step.profile,
+    [low_priority] "Service": step.service,
+    MESSAGE: step.message_type,
+    [low_priority] "ID": step.message_id,
+    "Step": step_cell(step),
+    "Detail": step.error.as_deref().or(step.detail.as_deref()),
+});
+
+fn step_cell(step: &JourneyStep) -> Cell {
+    let is_failure = matches!(step.stage, JourneyStage::Failing | JourneyStage::Died);
+    Cell::text(step.stage.label()).toned(is_failure.then_some(Tone::Urgent))
+}
 
 pub static KIND: ReportKind<JourneyStep> = ReportKind {
     name: "message-journey",
     version: 1,
     doc: "One step taken by a message, or a correlated message, in one service of a fleet",
-    columns: &[
-        Column::new("asked", "marks the requested message")
-            .table_only()
-            .no_truncate()
-            .with_cell(|step| {
-                if step.is_requested {
-                    "*".into()
-                } else {
-                    "".into()
-                }
-            }),
-        Column::new(
-            "time",
-            "when it happened, by that service's clock; null if not recorded",
-        )
-        .with_cell(|step| step.time.into()),
-        Column::new("profile", "the profile of the database")
-            .with_cell(|step| step.profile.as_str().into()),
-        Column::new(
-            "service",
-            "the service's schema, or the schema of the shared dead letters",
-        )
-        .with_cell(|step| step.service.as_str().into()),
-        Column::new(
-            "step",
-            "made, stored, waits to be published, published, received, failing, died or recovered",
-        )
-        .with_cell(|step| step.stage.name().into()),
-        Column::new("message_type", "message type")
-            .strip_namespace()
-            .with_cell(|step| step.message_type.clone().into()),
-        Column::new("message_id", "the message; for a projection, its event")
-            .with_cell(|step| step.message_id.into()),
-        Column::new(
-            "dead_letter_id",
-            "the dead letter, if the message was dead-lettered or recovered at this step",
-        )
-        .with_cell(|step| step.dead_letter_id.into()),
-        Column::new("detail", "additional details").with_cell(|step| step.detail.clone().into()),
-    ],
+    columns: &fields!(|step| {
+        /// marks the requested message
+        [table_only, no_truncate] asked: if step.is_requested { "*" } else { "" },
+        /// when it happened, by that service's clock; null if not recorded
+        time,
+        /// the profile of the database
+        profile,
+        /// the service's schema, or the schema of the shared dead letters
+        service,
+        /// made, stored, waits to be published, published, received, failing, died or recovered
+        step: step.stage.name(),
+        /// message type
+        [strip_namespace] message_type,
+        /// the message; for a projection, its event
+        message_id,
+        /// the dead letter, if the message was dead-lettered or recovered at this step
+        dead_letter_id,
+        /// additional details
+        detail,
+    }),
     id: "message_id",
     shape: ReportShape::Table(TABLE),
     summary: &[

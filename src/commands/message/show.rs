@@ -18,7 +18,7 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, lookup_status};
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, Field, InService, NestedRows, ReportKind, ReportShape, Screen, Summary,
+    Cell, Field, InService, NestedRows, ReportKind, ReportShape, Screen, Summary, fields,
     short_type,
 };
 use crate::reporting::answer::show_answer;
@@ -431,139 +431,86 @@ impl MessageDetails {
     }
 }
 
-const WORK_ROW_COLUMNS: &[Field<WorkRow>] = &[
-    Column::new("table", "outbox, inbox or perspective")
-        .with_cell(|row| row.table.to_string().into()),
-    Column::new(
-        "message_id",
-        "the row (event_work_id of a perspective event)",
-    )
-    .wide_only()
-    .with_cell(|row| row.message_id.into()),
-    Column::new("perspective_name", "the projection")
-        .with_cell(|row| row.perspective_name.clone().into()),
-    Column::new("status", "status bits").with_cell(|row| row.status.names().into()),
-    Column::new("attempts", "number of times it has been claimed")
-        .align_right()
-        .with_cell(|row| row.attempts.into()),
-    Column::new(
-        "failures",
-        "reported failures of a projection, if the service counts them",
-    )
-    .align_right()
-    .with_cell(|row| row.failures.into()),
-    Column::new("failure_reason", "the latest failure reason")
-        .with_cell(|row| row.failure_reason.map(|reason| reason.to_string()).into()),
-    Column::new(
-        "scheduled_for",
-        "earliest time it can run; infinity means parked",
-    )
-    .future_time()
-    .with_cell(|row| row.scheduled_for.into()),
-    Column::new("instance_id", "the instance that holds the lease")
-        .wide_only()
-        .with_cell(|row| row.instance_id.into()),
-    Column::new("lease_expiry", "when the lease expires")
-        .future_time()
-        .with_cell(|row| row.lease_expiry.into()),
-    Column::new("partition_number", "its partition")
-        .wide_only()
-        .align_right()
-        .with_cell(|row| row.partition_number.into()),
-    Column::new("coalesce_group", "the coalesce group it is waiting for")
-        .wide_only()
-        .with_cell(|row| row.coalesce_group.clone().into()),
-    Column::new("at_most_once", "the at-most-once schedule it belongs to")
-        .wide_only()
-        .with_cell(|row| row.at_most_once_schedule.clone().into()),
-    Column::new("error", "the latest error, truncated to 4,000 characters")
-        .with_cell(|row| row.error.as_deref().map(field_text).into()),
-];
+const WORK_ROW_COLUMNS: &[Field<WorkRow>] = &fields!(|row| {
+    /// outbox, inbox or perspective
+    table: row.table.to_string(),
+    /// the row (event_work_id of a perspective event)
+    [wide_only] message_id,
+    /// the projection
+    perspective_name,
+    /// status bits
+    status: row.status.names(),
+    /// number of times it has been claimed
+    attempts,
+    /// reported failures of a projection, if the service counts them
+    failures,
+    /// the latest failure reason
+    failure_reason: row.failure_reason.map(|reason| reason.to_string()),
+    /// earliest time it can run; infinity means parked
+    [future_time] scheduled_for,
+    /// the instance that holds the lease
+    [wide_only] instance_id,
+    /// when the lease expires
+    [future_time] lease_expiry,
+    /// its partition
+    [wide_only] partition_number,
+    /// the coalesce group it is waiting for
+    [wide_only] coalesce_group,
+    /// the at-most-once schedule it belongs to
+    [wide_only] at_most_once: row.at_most_once_schedule,
+    /// the latest error, truncated to 4,000 characters
+    error: row.error.as_deref().map(field_text),
+});
 
-const TIMELINE_COLUMNS: &[Field<TimelineEntry>] = &[
-    Column::new("time", "the time; infinity if it waits indefinitely")
-        .with_cell(|entry| entry.time.into()),
-    Column::new("what", "what happened or is scheduled to happen")
-        .with_cell(|entry| entry.label.into()),
-    Column::new(
-        "id",
-        "the related dead letter, operation, instance, event or row",
-    )
-    .with_cell(|entry| entry.id.into()),
-    Column::new("detail", "additional details")
-        .no_truncate()
-        .with_cell(|entry| entry.detail.clone().into()),
-];
+const TIMELINE_COLUMNS: &[Field<TimelineEntry>] = &fields!(|entry| {
+    /// the time; infinity if it waits indefinitely
+    time,
+    /// what happened or is scheduled to happen
+    what: entry.label,
+    /// the related dead letter, operation, instance, event or row
+    id,
+    /// additional details
+    [no_truncate] detail,
+});
 
 pub static KIND: ReportKind<InService<MessageDetails>> = ReportKind {
     name: "message",
     version: 1,
     doc: "One message and its status in one service",
-    columns: &[
+    columns: &fields!(|message| {
         InService::SERVICE,
-        Column::new("summary", "its type and where it is now")
-            .table_only()
-            .headline()
-            .with_cell(|message| message.summary().into()),
-        Column::new(
-            "message_id",
-            "the message (event_work_id of a perspective event)",
-        )
-        .with_cell(|message| message.trace.message_id.into()),
-        Column::new("message_type", "message type")
-            .with_cell(|message| message.trace.message_type().into()),
-        Column::new("stream_id", "its stream")
-            .with_cell(|message| message.trace.stream_id().into()),
-        Column::new("event_id", "the event that a perspective event refers to")
-            .with_cell(|message| message.event_id().into()),
-        Column::new("now", "description of where it is now")
-            .wide_only()
-            .with_cell(|message| message.trace.locations().join("; ").into()),
-        Column::new("next", "description of what happens to it next")
-            .leading()
-            .with_label("What's next")
-            .with_cell(|message| {
-                message
-                    .trace
-                    .describe_outlook(message.now, &message.service)
-                    .into()
-            }),
-        Column::new(
-            "trace_url",
-            "link to its trace; null without `trace_url` in the profile, or without a trace id",
-        )
-        .with_label("Trace")
-        .with_cell(|message| message.trace_url.clone().into()),
-        Column::nested(
-            "work_rows",
-            "its work rows, including projection rows if it is an event",
-            &WORK_ROW_COLUMNS,
-        )
-        .with_cell(|message| NestedRows::new(WORK_ROW_COLUMNS, &message.trace.work_rows).into()),
-        Column::nested(
-            "timeline",
-            "what happened and what is planned, oldest first",
-            &TIMELINE_COLUMNS,
-        )
-        .with_cell(|message| NestedRows::new(TIMELINE_COLUMNS, message.trace.timeline()).into()),
-        Column::new(
-            "body_from",
-            "where the body was found; only with --payload or --raw",
-        )
-        .with_cell(|message| message.body.as_ref().map(|body| body.place).into()),
-        Column::new(
-            "body",
-            "the body; only with --payload (redacted) or --raw (as stored)",
-        )
-        .with_cell(|message| message.stored_cell(|stored| &stored.body)),
-        Column::new("metadata", "its metadata; only with --payload or --raw")
-            .with_cell(|message| message.stored_cell(|stored| &stored.metadata)),
-        Column::new(
-            "scope",
-            "its tenant and user scope; only with --payload or --raw",
-        )
-        .with_cell(|message| message.stored_cell(|stored| &stored.scope)),
-    ],
+        /// its type and where it is now
+        [table_only, headline] summary: message.summary(),
+        /// the message (event_work_id of a perspective event)
+        message_id: message.trace.message_id,
+        /// message type
+        message_type: message.trace.message_type(),
+        /// its stream
+        stream_id: message.trace.stream_id(),
+        /// the event that a perspective event refers to
+        event_id: message.event_id(),
+        /// description of where it is now
+        [wide_only] now: message.trace.locations().join("; "),
+        /// description of what happens to it next
+        [leading, with_label("What's next")]
+        next: message.trace.describe_outlook(message.now, &message.service),
+        /// link to its trace; null without `trace_url` in the profile, or without a trace id
+        [with_label("Trace")] trace_url,
+        /// its work rows, including projection rows if it is an event
+        [rows_of(&WORK_ROW_COLUMNS)]
+        work_rows: NestedRows::new(WORK_ROW_COLUMNS, &message.trace.work_rows),
+        /// what happened and what is planned, oldest first
+        [rows_of(&TIMELINE_COLUMNS)]
+        timeline: NestedRows::new(TIMELINE_COLUMNS, message.trace.timeline()),
+        /// where the body was found; only with --payload or --raw
+        body_from: message.body.as_ref().map(|body| body.place),
+        /// the body; only with --payload (redacted) or --raw (as stored)
+        body: message.stored_cell(|stored| &stored.body),
+        /// its metadata; only with --payload or --raw
+        metadata: message.stored_cell(|stored| &stored.metadata),
+        /// its tenant and user scope; only with --payload or --raw
+        scope: message.stored_cell(|stored| &stored.scope),
+    }),
     id: "message_id",
     shape: ReportShape::Record,
     summary: &[],

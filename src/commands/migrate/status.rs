@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::base::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, Field, ReportKind, ReportShape, Screen, Summary};
+use crate::output::format::{Field, ReportKind, ReportShape, Screen, Summary, fields};
 use crate::session::context::Context;
 use crate::store::operator::migrate::{self, Migration, MigrationState, MigrationStatus};
 
@@ -71,33 +71,27 @@ fn draw(status: &MigrationStatus) -> Screen {
     screen
 }
 
-const UNAPPLIED_COLUMNS: &[Field<Migration>] = &[
-    Column::titled("Version")
-        .align_right()
-        .with_cell(|migration| migration.version.into()),
-    Column::titled("State").with_cell(|migration| migration.state.name().into()),
-    Column::titled("Description").with_cell(|migration| migration.description.clone().into()),
-];
+const UNAPPLIED_COLUMNS: &[Field<Migration>] = &fields!(|migration| {
+    "Version": migration.version,
+    "State": migration.state.name(),
+    "Description": migration.description,
+});
 
 pub static KIND: ReportKind<Migration> = ReportKind {
     name: "migration",
     version: 1,
     doc: "One migration of the whizbang_operator schema",
-    columns: &[
-        Column::new("version", "its number")
-            .align_right()
-            .with_cell(|migration| migration.version.into()),
-        Column::new("description", "what it does")
-            .with_cell(|migration| migration.description.clone().into()),
-        Column::new(
-            "state",
-            "applied, pending, changed (applied with different SQL) or unknown (from a newer \
-             version of whizbang)",
-        )
-        .with_cell(|migration| migration.state.name().into()),
-        Column::new("applied_at", "when it was applied")
-            .with_cell(|migration| migration.applied_at.into()),
-    ],
+    columns: &fields!(|migration| {
+        /// its number
+        version,
+        /// what it does
+        description,
+        /// applied, pending, changed (applied with different SQL) or unknown (from a newer version
+        /// of whizbang)
+        state: migration.state.name(),
+        /// when it was applied
+        applied_at,
+    }),
     id: "version",
     shape: ReportShape::List,
     summary: &[

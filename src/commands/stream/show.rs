@@ -22,8 +22,8 @@ use crate::flags::filters::with_tenant;
 use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, ColumnSelection, Field, InService, PayloadSource, ReportKind, ReportShape,
-    TimedStatus, Tone,
+    Cell, ColumnSelection, Field, InService, PayloadSource, ReportKind, ReportShape, TimedStatus,
+    Tone, fields,
 };
 use crate::reporting::columns::{ERROR, MESSAGE, status_cell};
 use crate::reporting::error_cells::{error_cell, first_line_cell};
@@ -525,109 +525,63 @@ impl listing::PagedList for StreamRows {
     }
 }
 
-const TABLE: &[Field<InService<ExplainedEntry>>] = &[
-    Column::titled("Stream")
-        .short_ids(IdSpace::Messages)
-        .with_cell(|row| row.names_stream.then_some(row.entry.key.stream_id).into()),
-    Column::titled("ID")
-        .showing("message_id")
-        .short_ids(IdSpace::Messages)
-        .with_cell(|row| row.dead_letter_id().unwrap_or(row.entry.message_id).into()),
-    Column::titled("Age")
-        .align_right()
-        .low_priority()
-        .with_cell(|row| row.stored_at().map(Cell::Age).into()),
-    Column::titled("Queue").with_cell(|row| row.queue().into()),
-    MESSAGE.with_cell(|row| row.perspective_name().or(row.message_type()).into()),
-    Column::titled("Status").with_cell(|row| row.progress_cell()),
-    ERROR
-        .low_priority()
-        .with_cell(|row| error_cell(row.error())),
-];
+const TABLE: &[Field<InService<ExplainedEntry>>] = &fields!(|row| {
+    [short_ids(IdSpace::Messages)] "Stream": row.names_stream.then_some(row.entry.key.stream_id),
+    [showing("message_id"), short_ids(IdSpace::Messages)]
+    "ID": row.dead_letter_id().unwrap_or(row.entry.message_id),
+    [low_priority] "Age": row.stored_at().map(Cell::Age),
+    "Queue": row.queue(),
+    MESSAGE: row.perspective_name().or(row.message_type()),
+    "Status": row.progress_cell(),
+    [low_priority] ERROR: error_cell(row.error()),
+});
 
 pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
     name: "stream-rows",
     version: 2,
     doc: "One of a stream's messages or dead letters, in order",
-    columns: &[
+    columns: &fields!(|row| {
         InService::SERVICE,
-        Column::new("stream_id", "stream id").with_cell(|row| row.entry.key.stream_id.into()),
-        Column::new(
-            "table",
-            "outbox, inbox, perspective, or broker (for a dead letter from the broker)",
-        )
-        .with_cell(|row| row.table().into()),
-        Column::new("perspective_name", "perspective name, for projections")
-            .strip_namespace()
-            .with_cell(|row| row.perspective_name().into()),
-        Column::new(
-            "position",
-            "position among the waiting messages, starting at 1; null if the message isn't waiting",
-        )
-        .align_right()
-        .with_cell(|row| row.work_row().and(row.entry.position).into()),
-        Column::new(
-            "state",
-            "claimable (ready to run), blocked (waiting for an earlier message), done, refused (by \
-             its stream), a cause from stream-diagnosis, or dead-letter",
-        )
-        .with_cell(|row| row.state_cell()),
-        Column::new("blocks", "whether it blocks later messages")
-            .with_cell(|row| row.content().map(|_| row.status.blocks).into()),
-        Column::new(
-            "message_id",
-            "message id (event_work_id for a perspective event)",
-        )
-        .locates_payload(PayloadSource::Service)
-        .with_cell(|row| row.message_id().into()),
-        Column::new("dead_letter_id", "dead letter id, if it is a dead letter")
-            .locates_payload(PayloadSource::Service)
-            .with_cell(|row| row.dead_letter_id().into()),
-        Column::new("message_type", "message type")
-            .strip_namespace()
-            .with_cell(|row| row.message_type().into()),
-        Column::new("attempts", "number of attempts")
-            .align_right()
-            .with_cell(|row| row.attempts().into()),
-        Column::new("at", "when the message was stored or dead-lettered")
-            .with_cell(|row| row.stored_at().into()),
-        Column::new(
-            "next_at",
-            "when the next automatic action is due; infinity means never",
-        )
-        .future_time()
-        .with_cell(|row| row.status.next_at.into()),
-        Column::new("error", "first line of the last error")
-            .with_cell(|row| first_line_cell(row.error())),
-        Column::new("instance_id", "instance that holds the lease").with_cell(|row| {
-            row.work_row()
-                .and_then(|work_row| work_row.instance_id)
-                .into()
-        }),
-        Column::new("lease_expiry", "when the lease expires")
-            .future_time()
-            .with_cell(|row| {
-                row.work_row()
-                    .and_then(|work_row| work_row.lease_expiry)
-                    .into()
-            }),
-        Column::new("scheduled_for", "earliest time it can run")
-            .future_time()
-            .with_cell(|row| {
-                row.work_row()
-                    .and_then(|work_row| work_row.scheduled_for)
-                    .into()
-            }),
-        Column::new("event_id", "event id, for projections")
-            .with_cell(|row| row.work_row().and_then(|work_row| work_row.event_id).into()),
-        Column::new("processed_at", "when it finished").with_cell(|row| {
-            row.work_row()
-                .and_then(|work_row| work_row.processed_at)
-                .into()
-        }),
-        Column::new("status", "the status of a dead letter, as in `dlq list`")
-            .with_cell(|row| row.dead_letter_status().map(status_cell).into()),
-    ],
+        /// stream id
+        stream_id: row.entry.key.stream_id,
+        /// outbox, inbox, perspective, or broker (for a dead letter from the broker)
+        table: row.table(),
+        /// perspective name, for projections
+        [strip_namespace] perspective_name: row.perspective_name(),
+        /// position among the waiting messages, starting at 1; null if the message isn't waiting
+        position: row.work_row().and(row.entry.position),
+        /// claimable (ready to run), blocked (waiting for an earlier message), done, refused (by
+        /// its stream), a cause from stream-diagnosis, or dead-letter
+        state: row.state_cell(),
+        /// whether it blocks later messages
+        blocks: row.content().map(|_| row.status.blocks),
+        /// message id (event_work_id for a perspective event)
+        [locates_payload(PayloadSource::Service)] message_id: row.message_id(),
+        /// dead letter id, if it is a dead letter
+        [locates_payload(PayloadSource::Service)] dead_letter_id: row.dead_letter_id(),
+        /// message type
+        [strip_namespace] message_type: row.message_type(),
+        /// number of attempts
+        attempts: row.attempts(),
+        /// when the message was stored or dead-lettered
+        at: row.stored_at(),
+        /// when the next automatic action is due; infinity means never
+        [future_time] next_at: row.status.next_at,
+        /// first line of the last error
+        error: first_line_cell(row.error()),
+        /// instance that holds the lease
+        instance_id: row.work_row().and_then(|work_row| work_row.instance_id),
+        /// when the lease expires
+        [future_time] lease_expiry: row.work_row().and_then(|work_row| work_row.lease_expiry),
+        /// earliest time it can run
+        [future_time] scheduled_for: row.work_row().and_then(|work_row| work_row.scheduled_for),
+        /// event id, for projections
+        event_id: row.work_row().and_then(|work_row| work_row.event_id),
+        /// when it finished
+        processed_at: row.work_row().and_then(|work_row| work_row.processed_at),
+        /// the status of a dead letter, as in `dlq list`
+        status: row.dead_letter_status().map(status_cell),
+    }),
     id: "message_id",
     shape: ReportShape::Table(TABLE),
     summary: &[],

@@ -8,7 +8,7 @@ use crate::demo::database::DemoDatabase;
 use crate::demo::incident;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::program_name;
-use crate::output::format::{Column, NextStep, ReportKind, ReportShape, Screen, Text};
+use crate::output::format::{NextStep, ReportKind, ReportShape, Screen, Text, fields};
 use crate::output::terminal::Console;
 
 pub struct DemoStatus {
@@ -79,23 +79,24 @@ pub static KIND: ReportKind<DemoStatus> = ReportKind {
     name: "demo",
     version: 1,
     doc: "The demo server.",
-    columns: &[
-        Column::new(
-            "state",
-            "absent, stopped, busy (starting or stopping) or running",
-        )
-        .with_cell(|row| <&str>::from(row.state).into()),
-        Column::new("folder", "the private server's data directory")
-            .with_cell(|row| row.dir().into()),
-        Column::new("log", "path to the server log").with_cell(|row| row.log_path().into()),
-        Column::new("pid", "server process ID").with_cell(|row| row.pid().into()),
-        Column::new("database", "name of the demo database")
-            .with_cell(|row| row.database.as_ref().map(DemoDatabase::name).into()),
-        Column::new("schema", "service schema")
-            .with_cell(|row| row.database.as_ref().map(|_| incident::SCHEMA).into()),
-        Column::new("url", "database URL, without its password").with_cell(|row| row.url().into()),
-        Column::new("use", "command to run next").with_cell(|row| row.next_command().into()),
-    ],
+    columns: &fields!(|row| {
+        /// absent, stopped, busy (starting or stopping) or running
+        state: <&str>::from(row.state),
+        /// the private server's data directory
+        folder: row.dir(),
+        /// path to the server log
+        log: row.log_path(),
+        /// server process ID
+        pid: row.pid(),
+        /// name of the demo database
+        database: row.database.as_ref().map(DemoDatabase::name),
+        /// service schema
+        schema: row.database.as_ref().map(|_| incident::SCHEMA),
+        /// database URL, without its password
+        url: row.url(),
+        /// command to run next
+        use: row.next_command(),
+    }),
     id: "state",
     shape: ReportShape::Record,
     summary: &[],

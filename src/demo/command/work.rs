@@ -12,7 +12,7 @@ use crate::demo::database::DemoDatabase;
 use crate::demo::work::{self, WorkDuration, WorkerTally};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, Entry, NextStep, ReportKind, ReportShape, Screen};
+use crate::output::format::{Entry, NextStep, ReportKind, ReportShape, Screen, fields};
 use crate::output::terminal::Console;
 use crate::platform::StopSignal;
 use crate::platform::signals::SignalListener;
@@ -21,22 +21,18 @@ pub static KIND: ReportKind<WorkerTally> = ReportKind {
     name: "demo-work",
     version: 1,
     doc: "Results for the messages that the demo worker claimed",
-    columns: &[
-        Column::new("processed", "messages processed").with_cell(|tally| tally.processed.into()),
-        Column::new(
-            "replayed",
-            "processed messages that had been replayed from dead letters",
-        )
-        .with_cell(|tally| tally.replayed.into()),
-        Column::new("retried", "processed messages that had failed before")
-            .with_cell(|tally| tally.retried.into()),
-        Column::new("failed", "attempts that failed").with_cell(|tally| tally.failed.into()),
-        Column::new(
-            "dead_lettered",
-            "messages that were dead-lettered after too many failures",
-        )
-        .with_cell(|tally| tally.dead_lettered.into()),
-    ],
+    columns: &fields!(|tally| {
+        /// messages processed
+        processed,
+        /// processed messages that had been replayed from dead letters
+        replayed,
+        /// processed messages that had failed before
+        retried,
+        /// attempts that failed
+        failed,
+        /// messages that were dead-lettered after too many failures
+        dead_lettered,
+    }),
     id: "processed",
     shape: ReportShape::Record,
     summary: &[],

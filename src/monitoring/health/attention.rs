@@ -12,7 +12,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::ExitStatus;
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::monitoring::health::CheckResult;
-use crate::output::format::{Column, Field, NestedRows};
+use crate::output::format::{Field, NestedRows, fields};
 use crate::store::service::dead_letters::totals::DeadLetterVitals;
 use crate::store::service::partial_reads::TablePart;
 
@@ -431,28 +431,24 @@ impl AttentionRow {
     }
 }
 
-pub const COLUMNS: &[Field<AttentionRow>] = &[
-    Column::new("check", "the `whizbang check` check that found it")
-        .with_cell(|row| row.check.into_str().into()),
-    Column::new(
-        "state",
-        "warning, critical, or unknown if the check has no result",
-    )
-    .with_cell(|row| row.state.json_name().into()),
-    Column::new("text", "description of the problem").with_cell(|row| row.text.clone().into()),
-    Column::new("command", "the command to run first").with_cell(|row| row.command.line().into()),
-    Column::new(
-        "remedy",
-        "the cause and how to fix it, if the service itself is at fault",
-    )
-    .wide_only()
-    .with_cell(|row| row.remedy.clone().into()),
-];
+pub const COLUMNS: &[Field<AttentionRow>] = &fields!(|row| {
+    /// the `whizbang check` check that found it
+    check: row.check.into_str(),
+    /// warning, critical, or unknown if the check has no result
+    state: row.state.json_name(),
+    /// description of the problem
+    text,
+    /// the command to run first
+    command: row.command.line(),
+    /// the cause and how to fix it, if the service itself is at fault
+    [wide_only] remedy,
+});
 
-pub const POSTPONED_COLUMNS: &[Field<PostponedWork>] = &[
-    Column::new("check", "the `whizbang check` check that it belongs to")
-        .with_cell(|row| row.check.into_str().into()),
-    Column::new("text", "description of what was postponed")
-        .with_cell(|row| row.text.clone().into()),
-    Column::new("command", "the command that lists it").with_cell(|row| row.command.line().into()),
-];
+pub const POSTPONED_COLUMNS: &[Field<PostponedWork>] = &fields!(|row| {
+    /// the `whizbang check` check that it belongs to
+    check: row.check.into_str(),
+    /// description of what was postponed
+    text,
+    /// the command that lists it
+    command: row.command.line(),
+});

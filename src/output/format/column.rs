@@ -109,18 +109,6 @@ impl Column {
         }
     }
 
-    /// Creates a column whose cells hold nested rows.
-    pub const fn nested(
-        key: &'static str,
-        doc: &'static str,
-        fields: &'static dyn FieldList,
-    ) -> Self {
-        Self {
-            nested: Some(fields),
-            ..Self::new(key, doc)
-        }
-    }
-
     /// Declares that the column's cells hold nested rows with these fields.
     #[must_use]
     pub const fn rows_of(self, fields: &'static dyn FieldList) -> Self {
@@ -133,11 +121,6 @@ impl Column {
     /// The columns of the nested rows. Empty for a column of plain values.
     pub fn nested_columns(&self) -> Vec<Column> {
         self.nested.map(FieldList::columns).unwrap_or_default()
-    }
-
-    /// Pairs the column with the function that computes its cell from a row.
-    pub const fn with_cell<R>(self, cell: fn(&R) -> Cell) -> Field<R> {
-        Field { column: self, cell }
     }
 
     /// Declares that the column's cells need an extra lookup.
@@ -165,14 +148,6 @@ impl Column {
         Self {
             is_from_payload: true,
             ..Self::new(key, "").with_label(key)
-        }
-    }
-
-    /// The column `service`, which appears only when a read covers several services.
-    pub const fn service() -> Self {
-        Self {
-            is_per_service: true,
-            ..Self::new("service", "schema of the service the row belongs to")
         }
     }
 

@@ -14,7 +14,7 @@ use crate::flags::at_least::at_least;
 use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{
-    Cell, Column, Field, InService, Layout, NextStep, ReportKind, ReportShape, Summary,
+    Cell, Field, InService, Layout, NextStep, ReportKind, ReportShape, Summary, fields,
 };
 use crate::reporting::error_cells::group_error_cell;
 use crate::reporting::partial_reads::is_complete;
@@ -91,42 +91,26 @@ pub const fn report_kind(
     }
 }
 
-const COLUMNS: &[Field<InService<HistogramBar>>] = &[
+const COLUMNS: &[Field<InService<HistogramBar>>] = &fields!(|bar| {
     InService::SERVICE,
-    Column::new(
-        "group",
-        "the group's value, as text; null for rows without one",
-    )
-    .with_cell(|bar| bar.group.key.clone().into()),
-    Column::new("count", "rows in the group")
-        .align_right()
-        .with_cell(|bar| bar.group.count.into()),
-    Column::new(
-        "share",
-        "fraction of the service's counted rows, from 0 to 1",
-    )
-    .align_right()
-    .with_cell(|bar| Cell::Share(ratio(bar.group.count, bar.total))),
-    Column::new("bar", "the count relative to the largest group")
-        .table_only()
-        .with_cell(|bar| Cell::Bar(ratio(bar.group.count, bar.max_count))),
-    Column::new("oldest", "time of the group's oldest row")
-        .with_cell(|bar| bar.group.oldest.into()),
-    Column::new("newest", "time of the group's newest row")
-        .with_cell(|bar| bar.group.newest.into()),
-    Column::new(
-        "example",
-        "when grouping by signature, the error's type and message, with everything masked that \
-         doesn't identify the cause",
-    )
-    .with_cell(|bar| group_error_cell(bar.group.example.as_deref())),
-    Column::new(
-        "needs_you",
-        "number of dead letters with the status needs-decision",
-    )
-    .align_right()
-    .with_cell(|bar| bar.group.needs_decision.into()),
-];
+    /// the group's value, as text; null for rows without one
+    group: bar.group.key,
+    /// rows in the group
+    count: bar.group.count,
+    /// fraction of the service's counted rows, from 0 to 1
+    share: Cell::Share(ratio(bar.group.count, bar.total)),
+    /// the count relative to the largest group
+    [table_only] bar: Cell::Bar(ratio(bar.group.count, bar.max_count)),
+    /// time of the group's oldest row
+    oldest: bar.group.oldest,
+    /// time of the group's newest row
+    newest: bar.group.newest,
+    /// when grouping by signature, the error's type and message, with everything masked that
+    /// doesn't identify the cause
+    example: group_error_cell(bar.group.example.as_deref()),
+    /// number of dead letters with the status needs-decision
+    needs_you: bar.group.needs_decision,
+});
 
 const SUMMARY: &[(&str, &str)] = &[
     ("by", "the field that rows are grouped by"),

@@ -4,34 +4,27 @@ use super::{HistogramBar, HistogramKey, HistogramSubject, ratio};
 use crate::base::ids::{IdSpace, parse_uuid};
 use crate::base::text::counted;
 use crate::domain::tables::WorkTable;
-use crate::output::format::{Cell, Column, Field, InService, Layout, Screen};
+use crate::output::format::{Cell, Column, Field, InService, Layout, Screen, field, fields};
 use crate::reporting::columns::{ERROR, MESSAGE, TO_DECIDE, decision_count_cell};
 use crate::reporting::error_cells::group_error_cell;
 
 type HistogramField = Field<InService<HistogramBar>>;
 
-const COUNT: HistogramField = Column::titled("Count")
-    .align_right()
-    .with_cell(|bar| bar.group.count.into());
+const COUNT: HistogramField = field!(|bar| "Count": bar.group.count);
 const DECISIONS: HistogramField =
-    TO_DECIDE.with_cell(|bar| bar.group.needs_decision.map(decision_count_cell).into());
-const SHARE: HistogramField = Column::titled("Share")
-    .align_right()
-    .with_cell(|bar| Cell::Share(ratio(bar.group.count, bar.total)));
-const BAR: HistogramField = Column::titled("")
-    .low_priority()
-    .with_cell(|bar| bar_cell(bar));
-const EXAMPLE: HistogramField =
-    ERROR.with_cell(|bar| group_error_cell(bar.group.example.as_deref()));
+    field!(|bar| TO_DECIDE: bar.group.needs_decision.map(decision_count_cell));
+const SHARE: HistogramField = field!(|bar| "Share": Cell::Share(ratio(bar.group.count, bar.total)));
+const BAR: HistogramField = field!(|bar| [low_priority] "": bar_cell(bar));
+const EXAMPLE: HistogramField = field!(|bar| ERROR: group_error_cell(bar.group.example.as_deref()));
 
 /// The columns for Markdown and for a fleet, which are the same for every key.
-pub(super) const TABLE: &[HistogramField] = &[
-    Column::titled("Group").with_cell(|bar| key_cell(bar, "(none)")),
+pub(super) const TABLE: &[HistogramField] = &fields!(|bar| {
+    "Group": key_cell(bar, "(none)"),
     COUNT,
     DECISIONS,
     SHARE,
     EXAMPLE,
-];
+});
 
 pub(super) fn draw(
     subject: &HistogramSubject,
@@ -50,7 +43,7 @@ pub(super) fn draw(
 
     let mut columns: Vec<HistogramField> = Vec::new();
     if layout.has_several_services {
-        columns.push(Column::titled("Service").with_cell(|bar| bar.service.as_str().into()));
+        columns.push(field!(|bar| "Service": bar.service));
     }
     columns.extend([subject.key.column(), COUNT]);
     if subject.key != HistogramKey::Status {
@@ -83,17 +76,18 @@ impl HistogramKey {
     fn column(self) -> HistogramField {
         match self {
             Self::Titled(heading) => {
-                Column::titled(heading).with_cell(|bar| key_cell(bar, "(none)"))
+                let column = Column::titled(heading);
+                field!(|bar| column: key_cell(bar, "(none)"))
             }
-            Self::MessageType => MESSAGE.with_cell(|bar| key_cell(bar, "(none)")),
-            Self::Queue => Column::titled("Queue").with_cell(|bar| queue_cell(bar)),
+            Self::MessageType => field!(|bar| MESSAGE: key_cell(bar, "(none)")),
+            Self::Queue => field!(|bar| "Queue": queue_cell(bar)),
             // `--group` accepts `none`.
-            Self::Signature => Column::titled("Group").with_cell(|bar| key_cell(bar, "none")),
-            Self::Status => Column::titled("Status").with_cell(|bar| key_cell(bar, "(none)")),
-            Self::Stream => Column::titled("Stream")
-                .short_ids(IdSpace::DeadLetters)
-                .with_cell(|bar| stream_cell(bar)),
-            Self::Tenant => Column::titled("Tenant").with_cell(|bar| key_cell(bar, "(unknown)")),
+            Self::Signature => field!(|bar| "Group": key_cell(bar, "none")),
+            Self::Status => field!(|bar| "Status": key_cell(bar, "(none)")),
+            Self::Stream => {
+                field!(|bar| [short_ids(IdSpace::DeadLetters)] "Stream": stream_cell(bar))
+            }
+            Self::Tenant => field!(|bar| "Tenant": key_cell(bar, "(unknown)")),
         }
     }
 }

@@ -7,7 +7,7 @@ use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::limits::{MAX_SHARED_INPUT_BYTES, read_bytes};
 use crate::invocation::suggest::SuggestedCommand;
-use crate::output::format::{Column, Format, Layout, ReportKind, ReportShape, Summary, wrap};
+use crate::output::format::{Format, Layout, ReportKind, ReportShape, Summary, fields, wrap};
 use crate::output::terminal::{RemarkKind, Transcript};
 use crate::session::context::Context;
 
@@ -235,26 +235,16 @@ pub static KIND: ReportKind<FleetProposal> = ReportKind {
     name: "fleet-commands",
     version: 1,
     doc: "What a change would do in one service of a fleet",
-    columns: &[
-        Column::new("profile", "the service's profile")
-            .with_cell(|row| row.profile.as_str().into()),
-        Column::new(
-            "items",
-            "maximum number of items that would be changed; null if unknown",
-        )
-        .align_right()
-        .with_cell(|row| row.item_count.map(u64::cast_signed).into()),
-        Column::new(
-            "command",
-            "the command that makes the change in this service; null if every item would be \
-             skipped",
-        )
-        .no_truncate()
-        .with_cell(|row| row.command.clone().into()),
-        Column::new("dry_run", "the output lines of the dry run")
-            .no_truncate()
-            .with_cell(|row| row.dry_run.clone().into()),
-    ],
+    columns: &fields!(|row| {
+        /// the service's profile
+        profile,
+        /// maximum number of items that would be changed; null if unknown
+        items: row.item_count.map(u64::cast_signed),
+        /// the command that makes the change in this service; null if every item would be skipped
+        [no_truncate] command,
+        /// the output lines of the dry run
+        [no_truncate] dry_run,
+    }),
     id: "command",
     shape: ReportShape::List,
     summary: &[super::SUMMARY_FIELD],

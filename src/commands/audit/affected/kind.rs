@@ -3,22 +3,18 @@
 use super::message::AffectedMessage;
 use crate::domain::outcome::OutcomeLabel;
 use crate::output::format::{
-    Cell, Column, Field, InService, PayloadSource, ReportKind, ReportShape, Tone,
+    Cell, Field, InService, PayloadSource, ReportKind, ReportShape, Tone, fields,
 };
 use crate::reporting::columns::MESSAGE;
 use crate::reporting::error_cells::error_cell;
 
-pub(super) const TABLE: &[Field<InService<AffectedMessage>>] = &[
-    Column::titled("ID").with_cell(|row| row.recorded.id().into()),
-    MESSAGE.with_cell(|row| row.recorded.message_type.clone().into()),
-    Column::titled("Tenant").with_cell(|row| row.recorded.tenant.clone().into()),
-    Column::titled("Outcome")
-        .no_truncate()
-        .with_cell(|row| outcome_cell(row)),
-    Column::titled("Detail")
-        .low_priority()
-        .with_cell(|row| detail_cell(row)),
-];
+pub(super) const TABLE: &[Field<InService<AffectedMessage>>] = &fields!(|row| {
+    "ID": row.recorded.id(),
+    MESSAGE: row.recorded.message_type,
+    "Tenant": row.recorded.tenant,
+    [no_truncate] "Outcome": outcome_cell(row),
+    [low_priority] "Detail": detail_cell(row),
+});
 
 fn outcome_cell(message: &AffectedMessage) -> Cell {
     use OutcomeLabel::{Applied, FailedAgain, Gone, HandedToReceptors, Sent, Waiting};
@@ -45,45 +41,33 @@ pub static KIND: ReportKind<InService<AffectedMessage>> = ReportKind {
     name: "affected-messages",
     version: 2,
     doc: "One message that an operation selected, with its current state",
-    columns: &[
+    columns: &fields!(|row| {
         InService::SERVICE,
-        Column::new("operation_id", "the operation").with_cell(|row| row.operation.into()),
-        Column::new("dead_letter_id", "dead letter ID, if it has one")
-            .locates_payload(PayloadSource::Service)
-            .with_cell(|row| row.recorded.dead_letter_id.into()),
-        Column::new(
-            "message_id",
-            "message ID (event_work_id for a perspective event)",
-        )
-        .locates_payload(PayloadSource::ServiceOrAuditLog)
-        .with_cell(|row| row.recorded.message_id.into()),
-        Column::new("stream_id", "stream ID").with_cell(|row| row.recorded.stream_id.into()),
-        Column::new(
-            "message_type",
-            "message type, or the perspective name for a projection",
-        )
-        .strip_namespace()
-        .with_cell(|row| row.recorded.message_type.clone().into()),
-        Column::new("tenant", "tenant").with_cell(|row| row.recorded.tenant.clone().into()),
-        Column::new("result", "done, skipped, failed or pending")
-            .with_cell(|row| row.recorded.result.as_str().into()),
-        Column::new(
-            "outcome",
-            "sent (to the transport), handed to receptors or applied (by its projection), of which \
-             only the last proves success; left the queue, maybe deleted, failed again, waiting, \
-             parked, blocked, not requeued, deleted, undone or unknown; the status of its dead \
-             letter, such as needs-decision; or its result, if it wasn't changed",
-        )
-        .with_cell(|row| row.outcome().into()),
-        Column::new(
-            "possibly_late",
-            "whether it was replayed although newer messages of its stream may have run; null if \
-             the audit log was pruned",
-        )
-        .with_cell(|row| row.recorded.may_be_late.map(|_| row.may_be_late()).into()),
-        Column::new("detail", "the new error, or else what explains the outcome")
-            .with_cell(|row| detail_cell(row)),
-    ],
+        /// the operation
+        operation_id: row.operation,
+        /// dead letter ID, if it has one
+        [locates_payload(PayloadSource::Service)] dead_letter_id: row.recorded.dead_letter_id,
+        /// message ID (event_work_id for a perspective event)
+        [locates_payload(PayloadSource::ServiceOrAuditLog)] message_id: row.recorded.message_id,
+        /// stream ID
+        stream_id: row.recorded.stream_id,
+        /// message type, or the perspective name for a projection
+        [strip_namespace] message_type: row.recorded.message_type,
+        /// tenant
+        tenant: row.recorded.tenant,
+        /// done, skipped, failed or pending
+        result: row.recorded.result.as_str(),
+        /// sent (to the transport), handed to receptors or applied (by its projection), of which
+        /// only the last proves success; left the queue, maybe deleted, failed again, waiting,
+        /// parked, blocked, not requeued, deleted, undone or unknown; the status of its dead
+        /// letter, such as needs-decision; or its result, if it wasn't changed
+        outcome: row.outcome(),
+        /// whether it was replayed although newer messages of its stream may have run; null if the
+        /// audit log was pruned
+        possibly_late: row.recorded.may_be_late.map(|_| row.may_be_late()),
+        /// the new error, or else what explains the outcome
+        detail: detail_cell(row),
+    }),
     id: "message_id",
     shape: ReportShape::Table(TABLE),
     summary: &[],

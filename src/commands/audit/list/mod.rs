@@ -26,8 +26,7 @@ use crate::domain::sort_order::{TimeOrder, TimePosition};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::time::parse_bound;
 use crate::invocation::suggest::command;
-use crate::output::format::Cell;
-use crate::output::format::{Column, ColumnSelection, InService, ReportKind, ReportShape};
+use crate::output::format::{Cell, ColumnSelection, InService, ReportKind, ReportShape, fields};
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::view_log;
 use crate::session::context::Context;
@@ -348,129 +347,73 @@ pub static KIND: ReportKind<InService<OperationLine>> = ReportKind {
     name: "operations",
     version: 1,
     doc: "One operation: a change to one or more items, with who made it and why",
-    columns: &[
-        Column::new("operation_id", "operation ID")
-            .with_cell(|line| line.operation.operation_id.into()),
-        Column::new("time", "when the operation ran")
-            .table_only()
-            .with_cell(|line| line.operation.ran_at().into()),
-        Column::new("by", "who ran the operation")
-            .table_only()
-            .with_cell(|line| line.operation.ran_by().to_owned().into()),
-        Column::new(
-            "started_at",
-            "start time, which for a plan is when it was stored",
-        )
-        .with_cell(|line| line.operation.started_at.into()),
-        Column::new("actor", "who started the operation or stored the plan")
-            .with_cell(|line| line.operation.actor.clone().into()),
-        Column::new("role", "the database role, if different from the actor")
-            .table_only()
-            .with_cell(|line| {
-                differing_role(&line.operation)
-                    .map(|role| format!("as {role}"))
-                    .into()
-            }),
-        Column::new("action", "the action performed")
-            .with_cell(|line| line.operation.action.as_str().into()),
-        Column::new("result", "summary of the item results")
-            .table_only()
-            .with_cell(|line| format_result(&line.operation).into()),
-        Column::new(
-            "state",
-            "awaiting-approval, planned, running, settled (finished), refused (nothing was \
-             changed), failed or cancelled",
-        )
-        .with_cell(|line| line.operation.state.name().into()),
-        Column::new(
-            "waits_for",
-            "why an operation that is being applied has paused: backlog or canary",
-        )
-        .wide_only()
-        .with_cell(|line| line.operation.wait.map(OperationWait::name).into()),
-        Column::new(
-            "matched",
-            "total number of items: done + skipped + failed + pending",
-        )
-        .align_right()
-        .with_cell(|line| line.operation.matched.into()),
-        Column::new("done", "number of items changed")
-            .align_right()
-            .with_cell(|line| line.operation.done.into()),
-        Column::new("first_item", "ID of the first item, as entered")
-            .with_cell(|line| line.operation.first_item.clone().into()),
-        Column::new("reason", "reason for the change")
-            .with_cell(|line| line.operation.reason.clone().into()),
-        Column::new("ticket", "incident ticket")
-            .with_cell(|line| line.operation.ticket.clone().into()),
-        Column::new("service", "service schema")
-            .with_cell(|line| line.operation.service.clone().into()),
-        Column::new("skipped", "number of items skipped because of their state")
-            .align_right()
-            .with_cell(|line| line.operation.skipped.into()),
-        Column::new("failed", "number of items that could not be changed")
-            .align_right()
-            .with_cell(|line| line.operation.failed.into()),
-        Column::new("pending", "number of items not processed")
-            .align_right()
-            .with_cell(|line| line.operation.pending.into()),
-        Column::new("error", "error message").with_cell(|line| line.operation.error.clone().into()),
-        Column::new("settled_at", "end time").with_cell(|line| line.operation.settled_at.into()),
-        Column::new("os_user", "the OS user")
-            .with_cell(|line| line.operation.os_user.clone().into()),
-        Column::new("host", "host the command ran on")
-            .with_cell(|line| line.operation.host.clone().into()),
-        Column::new("database_role", "the database role")
-            .with_cell(|line| line.operation.database_role.clone().into()),
-        Column::new("tool_version", "whizbang version")
-            .with_cell(|line| line.operation.tool_version.clone().into()),
-        Column::new("era", "era (version family) of the service schema")
-            .with_cell(|line| line.operation.era.clone().into()),
-        Column::new(
-            "undone",
-            "number of changed items that were later undone; null if none",
-        )
-        .align_right()
-        .with_cell(|line| line.operation.undone.into()),
-        Column::new(
-            "applied_at",
-            "when a stored plan was first applied; otherwise null",
-        )
-        .with_cell(|line| line.operation.applied_at.into()),
-        Column::new(
-            "applied_by",
-            "who first applied a stored plan; otherwise null",
-        )
-        .with_cell(|line| line.operation.applied_by.clone().into()),
-        Column::new(
-            "approved_by",
-            "the approver's name and database role; otherwise null",
-        )
-        .wide_only()
-        .with_cell(|line| {
-            line.operation
-                .approver
-                .as_ref()
-                .map(|approver| json!(approver))
-                .into()
-        }),
-        Column::new(
-            "resumed_by",
-            "the names and database roles of those who continued a plan",
-        )
-        .wide_only()
-        .with_cell(|line| Cell::Json(json!(line.operation.resumers))),
-        Column::new(
-            "details",
-            "the reason, whether the change was undone, and the command to see more",
-        )
-        .table_only()
-        .with_cell(|line| {
-            line.with_details
-                .then(|| detail_lines(&line.operation))
-                .into()
-        }),
-    ],
+    columns: &fields!(|line| {
+        /// operation ID
+        operation_id: line.operation.operation_id,
+        /// when the operation ran
+        [table_only] time: line.operation.ran_at(),
+        /// who ran the operation
+        [table_only] by: line.operation.ran_by(),
+        /// start time, which for a plan is when it was stored
+        started_at: line.operation.started_at,
+        /// who started the operation or stored the plan
+        actor: line.operation.actor,
+        /// the database role, if different from the actor
+        [table_only] role: differing_role(&line.operation).map(|role| format!("as {role}")),
+        /// the action performed
+        action: line.operation.action.as_str(),
+        /// summary of the item results
+        [table_only] result: format_result(&line.operation),
+        /// awaiting-approval, planned, running, settled (finished), refused (nothing was changed),
+        /// failed or cancelled
+        state: line.operation.state.name(),
+        /// why an operation that is being applied has paused: backlog or canary
+        [wide_only] waits_for: line.operation.wait.map(OperationWait::name),
+        /// total number of items: done + skipped + failed + pending
+        matched: line.operation.matched,
+        /// number of items changed
+        done: line.operation.done,
+        /// ID of the first item, as entered
+        first_item: line.operation.first_item,
+        /// reason for the change
+        reason: line.operation.reason,
+        /// incident ticket
+        ticket: line.operation.ticket,
+        /// service schema
+        service: line.operation.service,
+        /// number of items skipped because of their state
+        skipped: line.operation.skipped,
+        /// number of items that could not be changed
+        failed: line.operation.failed,
+        /// number of items not processed
+        pending: line.operation.pending,
+        /// error message
+        error: line.operation.error,
+        /// end time
+        settled_at: line.operation.settled_at,
+        /// the OS user
+        os_user: line.operation.os_user,
+        /// host the command ran on
+        host: line.operation.host,
+        /// the database role
+        database_role: line.operation.database_role,
+        /// whizbang version
+        tool_version: line.operation.tool_version,
+        /// era (version family) of the service schema
+        era: line.operation.era,
+        /// number of changed items that were later undone; null if none
+        undone: line.operation.undone,
+        /// when a stored plan was first applied; otherwise null
+        applied_at: line.operation.applied_at,
+        /// who first applied a stored plan; otherwise null
+        applied_by: line.operation.applied_by,
+        /// the approver's name and database role; otherwise null
+        [wide_only] approved_by: line.operation.approver.as_ref().map(|approver| json!(approver)),
+        /// the names and database roles of those who continued a plan
+        [wide_only] resumed_by: Cell::Json(json!(line.operation.resumers)),
+        /// the reason, whether the change was undone, and the command to see more
+        [table_only] details: line.with_details.then(|| detail_lines(&line.operation)),
+    }),
     id: "operation_id",
     shape: ReportShape::Table(table::TABLE),
     summary: &[],

@@ -4,41 +4,28 @@ use super::{OperationLine, differing_role};
 use crate::base::ids::IdSpace;
 use crate::commands::operation::describe::OperationFacts;
 use crate::domain::operation::OperationState;
-use crate::output::format::{Cell, Column, Field, InService, Tone, short_type};
+use crate::output::format::{Cell, Field, InService, Tone, fields, short_type};
 use crate::store::operator::audit::AuditedOperation;
 
 /// A longer name would leave no room for the reason.
 const MAX_TYPE_LENGTH: usize = 24;
 
-pub(super) const TABLE: &[Field<InService<OperationLine>>] = &[
-    Column::titled("ID")
-        .showing("operation_id")
-        .short_ids(IdSpace::Operations)
-        .with_cell(|line| match line.count {
-            1 => line.operation.operation_id.into(),
-            _ => Cell::Absent("(many)"),
-        }),
-    Column::titled("Age")
-        .align_right()
-        .no_truncate()
-        .with_cell(|line| Cell::Age(line.operation.ran_at()).toned(Tone::Muted)),
-    Column::titled("Who").no_truncate().with_cell(|line| {
-        OperationFacts::from(&line.operation)
-            .actors()
-            .join(", ")
-            .into()
-    }),
-    Column::titled("Role")
-        .low_priority()
-        .with_cell(|line| Cell::from(differing_role(&line.operation)).toned(Tone::Muted)),
-    Column::titled("Change")
-        .no_truncate()
-        .with_cell(|line| change_cell(line)),
-    Column::titled("Ticket")
-        .low_priority()
-        .with_cell(|line| line.operation.ticket.clone().into()),
-    Column::titled("Reason").with_cell(|line| line.operation.reason.as_str().into()),
-];
+pub(super) const TABLE: &[Field<InService<OperationLine>>] = &fields!(|line| {
+    [showing("operation_id"), short_ids(IdSpace::Operations)] "ID": id_cell(line),
+    [no_truncate] "Age": Cell::Age(line.operation.ran_at()).toned(Tone::Muted),
+    [no_truncate] "Who": OperationFacts::from(&line.operation).actors().join(", "),
+    [low_priority] "Role": Cell::from(differing_role(&line.operation)).toned(Tone::Muted),
+    [no_truncate] "Change": change_cell(line),
+    [low_priority] "Ticket": line.operation.ticket,
+    "Reason": line.operation.reason.as_str(),
+});
+
+fn id_cell(line: &OperationLine) -> Cell {
+    match line.count {
+        1 => line.operation.operation_id.into(),
+        _ => Cell::Absent("(many)"),
+    }
+}
 
 /// Most operations have no status, so a column for it would only crowd out the reason.
 fn change_cell(line: &OperationLine) -> Cell {

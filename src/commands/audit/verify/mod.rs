@@ -10,7 +10,7 @@ use crate::base::instant::Instant;
 use crate::domain::audit_chain::{AuditChain, AuditChainBreak};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::output::format::{ReportKind, ReportShape, Summary, fields};
 use crate::output::terminal::ProgressIndicator;
 use crate::session::context::Context;
 use crate::store::Store;
@@ -272,42 +272,31 @@ pub static KIND: ReportKind<Verification> = ReportKind {
     name: "audit-verification",
     version: 1,
     doc: "The result of verifying the audit log",
-    columns: &[
-        Column::new("result", "whole (unaltered) or broken")
-            .with_cell(|row| row.alteration.as_ref().map_or("whole", |_| "broken").into()),
-        Column::new("records", "number of entries checked")
-            .with_cell(|row| row.verified.count.into()),
-        Column::new("first", "sequence number of the first entry checked")
-            .with_cell(|row| row.verified.first.map(|first| first.sequence).into()),
-        Column::new("last", "sequence number of the last entry checked")
-            .with_cell(|row| row.verified.last.map(|last| last.sequence).into()),
-        Column::new("first_recorded_at", "when the first entry was written")
-            .with_cell(|row| row.verified.first.map(|first| first.recorded_at).into()),
-        Column::new("last_recorded_at", "when the last entry was written")
-            .with_cell(|row| row.verified.last.map(|last| last.recorded_at).into()),
-        Column::new(
-            "broken_record",
-            "sequence number of the first altered entry",
-        )
-        .with_cell(|row| row.broken_record().into()),
-        Column::new(
-            "operation_id",
-            "the operation that the altered entry belongs to, if known",
-        )
-        .with_cell(|row| row.broken_operation().into()),
-        Column::new(
-            "code",
-            "record-missing, previous-hash, hash, body, head, columns, operation-missing, \
-             operation, items or unrecorded",
-        )
-        .with_cell(|row| row.code().into()),
-        Column::new("problem", "description of the problem").with_cell(|row| row.problem().into()),
-        Column::new(
-            "last_hash",
-            "hash of the last entry, to keep outside the database; null unless the log is whole",
-        )
-        .with_cell(|row| row.last_hash().into()),
-    ],
+    columns: &fields!(|row| {
+        /// whole (unaltered) or broken
+        result: row.alteration.as_ref().map_or("whole", |_| "broken"),
+        /// number of entries checked
+        records: row.verified.count,
+        /// sequence number of the first entry checked
+        first: row.verified.first.map(|first| first.sequence),
+        /// sequence number of the last entry checked
+        last: row.verified.last.map(|last| last.sequence),
+        /// when the first entry was written
+        first_recorded_at: row.verified.first.map(|first| first.recorded_at),
+        /// when the last entry was written
+        last_recorded_at: row.verified.last.map(|last| last.recorded_at),
+        /// sequence number of the first altered entry
+        broken_record: row.broken_record(),
+        /// the operation that the altered entry belongs to, if known
+        operation_id: row.broken_operation(),
+        /// record-missing, previous-hash, hash, body, head, columns, operation-missing, operation,
+        /// items or unrecorded
+        code: row.code(),
+        /// description of the problem
+        problem: row.problem(),
+        /// hash of the last entry, to keep outside the database; null unless the log is whole
+        last_hash: row.last_hash(),
+    }),
     id: "operation_id",
     shape: ReportShape::Record,
     summary: &[],

@@ -14,7 +14,7 @@ use crate::domain::incarnation::Incarnation;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::view_reason::ViewReasonArgs;
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::output::format::{ReportKind, ReportShape, Summary, fields};
 use crate::reporting::payload::PayloadFormatter;
 use crate::reporting::view_log::ViewedMessages;
 use crate::session::context::Context;
@@ -286,29 +286,17 @@ pub static KIND: ReportKind<JsonDifference> = ReportKind {
     name: "dead-letter-diff",
     version: 1,
     doc: "One difference between two dead letters, or between a dead letter and its event",
-    columns: &[
-        Column::new(
-            "path",
-            "path in `--where` syntax, starting with body, metadata, envelope (its other fields) \
-             or own_metadata (the dead letter's own metadata)",
-        )
-        .with_cell(|difference| format_path(&difference.path).into()),
-        Column::new(
-            "change",
-            "added (right only), removed (left only) or changed",
-        )
-        .with_cell(|difference| difference.kind.name().into()),
-        Column::new(
-            "left",
-            "left value; secrets are redacted unless --raw is used",
-        )
-        .with_cell(|difference| difference.left.clone().into()),
-        Column::new(
-            "right",
-            "right value; secrets are redacted unless --raw is used",
-        )
-        .with_cell(|difference| difference.right.clone().into()),
-    ],
+    columns: &fields!(|difference| {
+        /// path in `--where` syntax, starting with body, metadata, envelope (its other fields) or
+        /// own_metadata (the dead letter's own metadata)
+        path: format_path(&difference.path),
+        /// added (right only), removed (left only) or changed
+        change: difference.kind.name(),
+        /// left value; secrets are redacted unless --raw is used
+        left,
+        /// right value; secrets are redacted unless --raw is used
+        right,
+    }),
     id: "path",
     shape: ReportShape::List,
     summary: &[

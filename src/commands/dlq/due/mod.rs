@@ -22,7 +22,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    self, Column, ColumnSelection, InService, NextStep, PayloadSource, ReportKind, ReportShape,
+    self, ColumnSelection, InService, NextStep, PayloadSource, ReportKind, ReportShape, fields,
 };
 use crate::reporting::error_cells::error_cell;
 use crate::reporting::listing::{self, PageArgs, PageStart};
@@ -288,77 +288,42 @@ pub static KIND: ReportKind<InService<DueDeadLetterRow>> = ReportKind {
     name: "due-dead-letters",
     version: 1,
     doc: "One dead letter that the service will recover automatically",
-    columns: &[
+    columns: &fields!(|due| {
         InService::SERVICE,
-        Column::new("dead_letter_id", "dead letter ID")
-            .locates_payload(PayloadSource::Service)
-            .with_cell(|due| due.letter.dead_letter_id.into()),
-        Column::new(
-            "due_at",
-            "when it is or was due; the service scans for due dead letters every ten minutes",
-        )
-        .future_time()
-        .with_cell(|due| due.due_at.into()),
-        Column::new(
-            "what",
-            "what the recovery policy will do: recover, hold, give-up or nothing; unknown if the \
-             source table is not recognized",
-        )
-        .with_cell(|due| step_name(due).into()),
-        Column::new(
-            "attempt",
-            "next recovery attempt number and the maximum allowed",
-        )
-        .with_cell(|due| {
-            policy_step(&due.letter, due.next)
-                .and_then(attempt_label)
-                .into()
-        }),
-        Column::new("failure_reason", "why the message was dead-lettered")
-            .with_cell(|due| due.letter.failure_reason.to_string().into()),
-        Column::new("table", "source: outbox, inbox, perspective or broker")
-            .with_cell(|due| due.letter.source_table.short_name().into()),
-        Column::new(
-            "message_type",
-            "message type; perspective_event for a projection",
-        )
-        .strip_namespace()
-        .with_cell(|due| due.letter.message_type.clone().into()),
-        Column::new("attempts", "number of attempts before it was dead-lettered")
-            .align_right()
-            .with_cell(|due| due.letter.attempts.into()),
-        Column::new("dead_lettered_at", "when the message was dead-lettered")
-            .with_cell(|due| due.letter.dead_lettered_at.into()),
-        Column::new(
-            "next_recovery_at",
-            "scheduled recovery time; null means immediately",
-        )
-        .future_time()
-        .with_cell(|due| due.letter.next_recovery_at.into()),
-        Column::new("outlook", "description of what the service will do with it").with_cell(
-            |due| {
-                due.letter
-                    .describe_outlook(due.next, Some(due.service.as_str()))
-                    .into()
-            },
-        ),
-        Column::new("recovery_attempts", "number of recovery attempts")
-            .align_right()
-            .with_cell(|due| due.letter.recovery_attempts.into()),
-        Column::new(
-            "message_id",
-            "message ID (event_work_id for a perspective event)",
-        )
-        .with_cell(|due| due.letter.source_id.into()),
-        Column::new("stream_id", "stream ID").with_cell(|due| due.letter.stream_id.into()),
-        Column::new(
-            "generation",
-            "generation of the service when it was dead-lettered",
-        )
-        .with_cell(|due| due.letter.generation.clone().into()),
-        Column::new("error", "first 4,000 characters of the error")
-            .with_cell(|due| error_cell(due.letter.error_text.as_deref())),
-    ],
+        /// dead letter ID
+        [locates_payload(PayloadSource::Service)] dead_letter_id: due.letter.dead_letter_id,
+        /// when it is or was due; the service scans for due dead letters every ten minutes
+        [future_time] due_at,
+        /// what the recovery policy will do: recover, hold, give-up or nothing; unknown if the
+        /// source table is not recognized
+        what: step_name(due),
+        /// next recovery attempt number and the maximum allowed
+        attempt: policy_step(&due.letter, due.next).and_then(attempt_label),
+        /// why the message was dead-lettered
+        failure_reason: due.letter.failure_reason.to_string(),
+        /// source: outbox, inbox, perspective or broker
+        table: due.letter.source_table.short_name(),
+        /// message type; perspective_event for a projection
+        [strip_namespace] message_type: due.letter.message_type,
+        /// number of attempts before it was dead-lettered
+        attempts: due.letter.attempts,
+        /// when the message was dead-lettered
+        dead_lettered_at: due.letter.dead_lettered_at,
+        /// scheduled recovery time; null means immediately
+        [future_time] next_recovery_at: due.letter.next_recovery_at,
+        /// description of what the service will do with it
+        outlook: due.letter.describe_outlook(due.next, Some(due.service.as_str())),
+        /// number of recovery attempts
+        recovery_attempts: due.letter.recovery_attempts,
+        /// message ID (event_work_id for a perspective event)
+        message_id: due.letter.source_id,
+        /// stream ID
+        stream_id: due.letter.stream_id,
+        /// generation of the service when it was dead-lettered
+        generation: due.letter.generation,
+        /// first 4,000 characters of the error
+        error: error_cell(due.letter.error_text.as_deref()),
+    }),
     id: "dead_letter_id",
     shape: ReportShape::Table(TABLE),
     summary: &[],

@@ -5,23 +5,17 @@ use crate::base::ids::IdSpace;
 use crate::base::text::counted;
 use crate::domain::dead_letter::{NextRecovery, RECOVERY_IS_BEHIND};
 use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState};
-use crate::output::format::{Cell, Column, Field, InService, Tone};
+use crate::output::format::{Cell, Field, InService, Tone, fields};
 use crate::reporting::columns::{ERROR, MESSAGE};
 use crate::reporting::error_cells::error_cell;
 
-pub(super) const TABLE: &[Field<InService<DueDeadLetterRow>>] = &[
-    Column::titled("ID")
-        .showing("dead_letter_id")
-        .short_ids(IdSpace::DeadLetters)
-        .with_cell(|due| due.letter.dead_letter_id.into()),
-    Column::titled("Due")
-        .showing("due_at")
-        .future_time()
-        .with_cell(|due| due.due_at.into()),
-    MESSAGE.with_cell(|due| due.letter.subject_name().into()),
-    Column::titled("Action").with_cell(|due| action_cell(due)),
-    ERROR.with_cell(|due| error_cell(due.letter.error_text.as_deref())),
-];
+pub(super) const TABLE: &[Field<InService<DueDeadLetterRow>>] = &fields!(|due| {
+    [showing("dead_letter_id"), short_ids(IdSpace::DeadLetters)] "ID": due.letter.dead_letter_id,
+    [showing("due_at"), future_time] "Due": due.due_at,
+    MESSAGE: due.letter.subject_name(),
+    "Action": action_cell(due),
+    ERROR: error_cell(due.letter.error_text.as_deref()),
+});
 
 fn action_cell(due: &DueDeadLetterRow) -> Cell {
     match policy_step(&due.letter, due.next) {

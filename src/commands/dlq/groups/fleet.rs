@@ -18,7 +18,7 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::suggested_filter::FilterFlag;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Column, Field, InService, NestedRows, NextStep, ReportKind, ReportShape, Summary, Tone,
+    Field, InService, NestedRows, NextStep, ReportKind, ReportShape, Summary, Tone, fields,
 };
 use crate::reporting::columns::{ERROR, TO_DECIDE, decision_count_cell};
 use crate::reporting::error_cells::{ACTIVITY, group_error_cell};
@@ -280,84 +280,54 @@ impl ServiceShare {
     }
 }
 
-const TABLE: &[Field<FleetGroup>] = &[
-    GROUP.with_cell(|group| group.largest_line().signature_cell().toned(Tone::Muted)),
-    COUNT.with_cell(|group| group.count().into()),
-    TO_DECIDE
-        .low_priority()
-        .with_cell(|group| decision_count_cell(group.needs_decision())),
-    QUEUED.with_cell(|group| group.work_rows().into()),
-    CAUSE.with_cell(|group| group.format_cause(ErrorCause::label).into()),
-    NOW.with_cell(|group| activity_cell(group.worst_line())),
-    Column::titled("Where").with_cell(|group| group.format_service_counts().into()),
-    ERROR.with_cell(|group| error_summary_cell(group.worst_line())),
-];
+const TABLE: &[Field<FleetGroup>] = &fields!(|group| {
+    GROUP: group.largest_line().signature_cell().toned(Tone::Muted),
+    COUNT: group.count(),
+    [low_priority] TO_DECIDE: decision_count_cell(group.needs_decision()),
+    QUEUED: group.work_rows(),
+    CAUSE: group.format_cause(ErrorCause::label),
+    NOW: activity_cell(group.worst_line()),
+    "Where": group.format_service_counts(),
+    ERROR: error_summary_cell(group.worst_line()),
+});
 
-const SHARE_COLUMNS: &[Field<ServiceShare>] = &[
-    Column::new("profile", "database profile").with_cell(|share| share.profile.as_str().into()),
-    Column::new("service", "service schema").with_cell(|share| share.service.as_str().into()),
-    Column::new(
-        "count",
-        "number of dead letters with this error in the service",
-    )
-    .with_cell(|share| share.count().into()),
-    Column::new("sample_id", "ID of the newest dead letter")
-        .with_cell(|share| share.line.dead_letters_cell(|group| group.sample_id)),
-];
+const SHARE_COLUMNS: &[Field<ServiceShare>] = &fields!(|share| {
+    /// database profile
+    profile,
+    /// service schema
+    service,
+    /// number of dead letters with this error in the service
+    count: share.count(),
+    /// ID of the newest dead letter
+    sample_id: share.line.dead_letters_cell(|group| group.sample_id),
+});
 
 pub static KIND: ReportKind<FleetGroup> = ReportKind {
     name: "fleet-groups",
     version: 2,
     doc: "Dead letters that share one error, across all services in a fleet",
-    columns: &[
-        Column::new(
-            "signature",
-            "error signature, for use with `--group`; null if there is no usable error text",
-        )
-        .with_cell(|group| group.largest_line().signature_cell()),
-        Column::new("count", "number of dead letters that match the filter")
-            .align_right()
-            .with_cell(|group| group.count().into()),
-        Column::new(
-            "needs_you",
-            "number of dead letters with the status needs-decision",
-        )
-        .align_right()
-        .with_cell(|group| group.needs_decision().into()),
-        Column::new(
-            "work_rows",
-            "number of failed work rows with this error (requires --work)",
-        )
-        .align_right()
-        .with_cell(|group| group.work_rows().into()),
-        Column::new("first_seen", "when the first one was dead-lettered").with_cell(|group| {
-            group
-                .dead_letters()
-                .map(|dead_letters| dead_letters.oldest)
-                .min()
-                .into()
-        }),
-        Column::new("last_seen", "when the last one was dead-lettered")
-            .with_cell(|group| group.newest().into()),
-        Column::new("where", "affected services with their counts")
-            .table_only()
-            .no_truncate()
-            .with_cell(|group| group.format_service_counts().into()),
-        Column::new(
-            "error",
-            "error type and message, with everything masked that doesn't identify the cause",
-        )
-        .no_truncate()
-        .with_cell(|group| group_error_cell(group.largest_line().error.as_deref())),
-        Column::nested(
-            "services",
-            "affected services, highest count first",
-            &SHARE_COLUMNS,
-        )
-        .with_cell(|group| NestedRows::new(SHARE_COLUMNS, &group.shares).into()),
-        kind::CAUSE.with_cell(|group| group.format_cause(ErrorCause::name).into()),
-        ACTIVITY.with_cell(|group| group.worst_line().activity().name().into()),
-    ],
+    columns: &fields!(|group| {
+        /// error signature, for use with `--group`; null if there is no usable error text
+        signature: group.largest_line().signature_cell(),
+        /// number of dead letters that match the filter
+        count: group.count(),
+        /// number of dead letters with the status needs-decision
+        needs_you: group.needs_decision(),
+        /// number of failed work rows with this error (requires --work)
+        work_rows: group.work_rows(),
+        /// when the first one was dead-lettered
+        first_seen: group.dead_letters().map(|dead_letters| dead_letters.oldest).min(),
+        /// when the last one was dead-lettered
+        last_seen: group.newest(),
+        /// affected services with their counts
+        [table_only, no_truncate] where: group.format_service_counts(),
+        /// error type and message, with everything masked that doesn't identify the cause
+        [no_truncate] error: group_error_cell(group.largest_line().error.as_deref()),
+        /// affected services, highest count first
+        [rows_of(&SHARE_COLUMNS)] services: NestedRows::new(SHARE_COLUMNS, &group.shares),
+        kind::CAUSE: group.format_cause(ErrorCause::name),
+        ACTIVITY: group.worst_line().activity().name(),
+    }),
     id: "signature",
     shape: ReportShape::Table(TABLE),
     summary: &[

@@ -6,7 +6,7 @@ use crate::domain::error_activity::ActivitySummary;
 use crate::domain::error_text::headline;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::redact::redact_error;
-use crate::output::format::{Column, ColumnLookup, InService, ReportKind, ReportShape};
+use crate::output::format::{Column, ColumnLookup, InService, ReportKind, ReportShape, fields};
 use crate::reporting::error_cells::{ACTIVITY, ACTIVITY_EVIDENCE, group_error_cell};
 use crate::store::service::dead_letters::groups::SignatureGroup;
 
@@ -52,78 +52,45 @@ pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
     name: "dead-letter-groups",
     version: 2,
     doc: "Dead letters that share one error",
-    columns: &[
+    columns: &fields!(|line| {
         InService::SERVICE,
-        Column::new(
-            "signature",
-            "error signature, for use with `--group`; null if there is no usable error text \
-             (match these with `--group none`)",
-        )
-        .with_cell(|line| line.signature_cell()),
-        Column::new("count", "number of dead letters that match the filter")
-            .align_right()
-            .with_cell(|line| line.count().into()),
-        Column::new(
-            "work_rows",
-            "number of failed work rows with this error (requires --work)",
-        )
-        .align_right()
-        .with_cell(|line| line.work_rows.into()),
-        Column::new("streams", "number of streams affected")
-            .align_right()
-            .with_cell(|line| line.streams().into()),
-        Column::new("first_seen", "when the first one was dead-lettered")
-            .with_cell(|line| line.dead_letters_cell(|group| group.oldest)),
-        Column::new("last_seen", "when the last one was dead-lettered")
-            .with_cell(|line| line.dead_letters_cell(|group| group.newest)),
-        Column::new(
-            "new",
-            "whether the error first appeared in the latest generation",
-        )
-        .with_cell(|line| line.dead_letters_cell(is_new)),
-        Column::new(
-            "new_in",
-            "generation in which the error first appeared, across all remaining dead letters \
-             regardless of the filter",
-        )
-        .with_cell(|line| line.dead_letters_cell(|group| group.new_in.clone())),
-        Column::new(
-            "error",
-            "error type and message, with everything masked that doesn't identify the cause",
-        )
-        .no_truncate()
-        .with_cell(|line| group_error_cell(line.error.as_deref())),
-        Column::new("sample_id", "ID of the newest dead letter")
-            .with_cell(|line| line.dead_letters_cell(|group| group.sample_id)),
-        Column::new("sample_error", "first line of that dead letter's error")
-            .with_cell(|line| line.dead_letters_cell(sample_error)),
-        Column::new(
-            "fingerprints",
-            "up to ten error fingerprints computed by the service",
-        )
-        .with_cell(|line| line.dead_letters_cell(|group| group.fingerprints.clone())),
-        Column::new(
-            "verdict",
-            "recommended action, as explained by `classify`; mixed verdicts are listed with \
-             counts, such as `quarantine 12, retry 2`",
-        )
-        .requires_lookup(ColumnLookup::Verdict)
-        .with_cell(|line| line.dead_letters_cell(format_verdicts)),
-        Column::new(
-            "needs_you",
-            "number of dead letters with the status needs-decision",
-        )
-        .align_right()
-        .with_cell(|line| line.dead_letters_cell(|group| group.needs_decision)),
-        Column::new(
-            "headline",
-            "the exception and message that explain the newest error, with its real values",
-        )
-        .with_cell(|line| line.error.as_deref().map(headline).into()),
-        ACTIVITY.with_cell(|line| line.activity().name().into()),
-        ACTIVITY_EVIDENCE.with_cell(|line| line.evidence.map(ActivitySummary::describe).into()),
-        CAUSE.with_cell(|line| line.dead_letters_cell(cause_name)),
-    ],
+        /// error signature, for use with `--group`; null if there is no usable error text (match
+        /// these with `--group none`)
+        signature: line.signature_cell(),
+        /// number of dead letters that match the filter
+        count: line.count(),
+        /// number of failed work rows with this error (requires --work)
+        work_rows,
+        /// number of streams affected
+        streams: line.streams(),
+        /// when the first one was dead-lettered
+        first_seen: line.dead_letters_cell(|group| group.oldest),
+        /// when the last one was dead-lettered
+        last_seen: line.dead_letters_cell(|group| group.newest),
+        /// whether the error first appeared in the latest generation
+        new: line.dead_letters_cell(is_new),
+        /// generation in which the error first appeared, across all remaining dead letters
+        /// regardless of the filter
+        new_in: line.dead_letters_cell(|group| group.new_in.clone()),
+        /// error type and message, with everything masked that doesn't identify the cause
+        [no_truncate] error: group_error_cell(line.error.as_deref()),
+        /// ID of the newest dead letter
+        sample_id: line.dead_letters_cell(|group| group.sample_id),
+        /// first line of that dead letter's error
+        sample_error: line.dead_letters_cell(sample_error),
+        /// up to ten error fingerprints computed by the service
+        fingerprints: line.dead_letters_cell(|group| group.fingerprints.clone()),
+        /// recommended action, as explained by `classify`; mixed verdicts are listed with counts,
+        /// such as `quarantine 12, retry 2`
+        [requires_lookup(ColumnLookup::Verdict)] verdict: line.dead_letters_cell(format_verdicts),
+        /// number of dead letters with the status needs-decision
+        needs_you: line.dead_letters_cell(|group| group.needs_decision),
+        /// the exception and message that explain the newest error, with its real values
+        headline: line.error.as_deref().map(headline),
+        ACTIVITY: line.activity().name(),
+        ACTIVITY_EVIDENCE: line.evidence.map(ActivitySummary::describe),
+        CAUSE: line.dead_letters_cell(cause_name),
+    }),
     id: "signature",
     shape: ReportShape::Table(TABLE),
     summary: &[

@@ -7,7 +7,9 @@ use crate::domain::error_activity::ErrorActivity;
 use crate::domain::error_text::brief_headline;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::signature::{ErrorGroupKey, GroupSelector};
-use crate::output::format::{Cell, Column, Field, InService, Layout, Mark, Tone, short_type};
+use crate::output::format::{
+    Cell, Column, Field, InService, Layout, Mark, Tone, fields, short_type,
+};
 use crate::reporting::columns::{ERROR, TO_DECIDE, decision_count_cell};
 use crate::reporting::error_cells::group_selector;
 use crate::store::service::dead_letters::groups::SignatureGroup;
@@ -93,35 +95,41 @@ impl ErrorLine {
 }
 
 pub(super) const GROUP: Column = Column::titled("Group").no_truncate();
-pub(super) const COUNT: Column = Column::titled("Count").align_right();
+pub(super) const COUNT: Column = Column::titled("Count");
 /// The failed messages that are still in their queues, with `--work`.
-pub(super) const QUEUED: Column = Column::titled("Queued").align_right();
+pub(super) const QUEUED: Column = Column::titled("Queued");
 pub(super) const CAUSE: Column = Column::titled("Cause").medium_priority();
 pub(super) const NOW: Column = Column::titled("Now").medium_priority();
 
-pub(super) const TABLE: &[Field<InService<ErrorLine>>] = &[
-    GROUP.with_cell(|line| Cell::from(line.selector().to_string()).toned(Tone::Muted)),
-    COUNT.with_cell(|line| {
-        let is_shown = line.style.counts != ShownCounts::ToDecide;
-        is_shown.then(|| line.count()).into()
-    }),
-    TO_DECIDE.with_cell(|line| {
-        let is_shown = line.style.counts != ShownCounts::Total;
-        is_shown
-            .then(|| decision_count_cell(line.needs_decision()))
-            .into()
-    }),
-    QUEUED.with_cell(|line| line.work_rows.into()),
-    CAUSE.with_cell(|line| line.dead_letters_cell(cause)),
-    NOW.with_cell(|line| activity_cell(line)),
-    Column::titled("Message").low_priority().with_cell(|line| {
-        let is_shown = !line.style.is_compact();
-        is_shown
-            .then(|| line.dead_letters_cell(message_types))
-            .into()
-    }),
-    ERROR.with_cell(|line| error_summary_cell(line)),
-];
+pub(super) const TABLE: &[Field<InService<ErrorLine>>] = &fields!(|line| {
+    GROUP: Cell::from(line.selector().to_string()).toned(Tone::Muted),
+    COUNT: total_cell(line),
+    TO_DECIDE: to_decide_cell(line),
+    QUEUED: line.work_rows,
+    CAUSE: line.dead_letters_cell(cause),
+    NOW: activity_cell(line),
+    [low_priority] "Message": message_types_cell(line),
+    ERROR: error_summary_cell(line),
+});
+
+fn total_cell(line: &ErrorLine) -> Cell {
+    let is_shown = line.style.counts != ShownCounts::ToDecide;
+    is_shown.then(|| line.count()).into()
+}
+
+fn to_decide_cell(line: &ErrorLine) -> Cell {
+    let is_shown = line.style.counts != ShownCounts::Total;
+    is_shown
+        .then(|| decision_count_cell(line.needs_decision()))
+        .into()
+}
+
+fn message_types_cell(line: &ErrorLine) -> Cell {
+    let is_shown = !line.style.is_compact();
+    is_shown
+        .then(|| line.dead_letters_cell(message_types))
+        .into()
+}
 
 pub fn cause(group: &SignatureGroup) -> Option<&'static str> {
     let causes = group.causes().into_iter().map(|(cause, _)| cause);

@@ -26,8 +26,8 @@ use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::command;
 use crate::jobs::report_news;
 use crate::output::format::{
-    Cell, Column, ColumnLookup, ColumnSelection, Field, InService, NextStep, PayloadSource,
-    ReportKind, ReportShape,
+    Cell, ColumnLookup, ColumnSelection, Field, InService, NextStep, PayloadSource, ReportKind,
+    ReportShape, fields,
 };
 use crate::reporting::columns::{ERROR, MESSAGE, status_cell};
 use crate::reporting::error_cells::{error_cell, short_headline, signature_cell};
@@ -378,90 +378,68 @@ impl listing::PagedList for DeadLetterListing {
     }
 }
 
-const TABLE: &[Field<InService<DeadLetterListRow>>] = &[
-    Column::titled("ID")
-        .showing("dead_letter_id")
-        .short_ids(IdSpace::DeadLetters)
-        .with_cell(|row| row.letter.dead_letter_id.into()),
-    Column::titled("Age")
-        .align_right()
-        .medium_priority()
-        .with_cell(|row| Cell::Age(row.letter.dead_lettered_at)),
-    MESSAGE.with_cell(|row| row.letter.subject_name().into()),
-    Column::titled("Status").with_cell(|row| status_cell(row.letter.status)),
-    Column::titled("Retry")
-        .future_time()
-        .low_priority()
-        .with_cell(|row| next_at(&row.letter).into()),
-    ERROR.with_cell(|row| error_cell(row.letter.error_text.as_deref())),
-];
+const TABLE: &[Field<InService<DeadLetterListRow>>] = &fields!(|row| {
+    [showing("dead_letter_id"), short_ids(IdSpace::DeadLetters)] "ID": row.letter.dead_letter_id,
+    [medium_priority] "Age": Cell::Age(row.letter.dead_lettered_at),
+    MESSAGE: row.letter.subject_name(),
+    "Status": status_cell(row.letter.status),
+    [future_time, low_priority] "Retry": next_at(&row.letter),
+    ERROR: error_cell(row.letter.error_text.as_deref()),
+});
 
 pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
     name: "dead-letters",
     version: 2,
     doc: "One dead letter",
-    columns: &[
+    columns: &fields!(|row| {
         InService::SERVICE,
-        Column::new("dead_letter_id", "dead letter ID")
-            .locates_payload(PayloadSource::Service)
-            .with_cell(|row| row.letter.dead_letter_id.into()),
-        Column::new("table", "source: outbox, inbox, perspective or broker")
-            .with_cell(|row| row.letter.source_table.short_name().into()),
-        Column::new(
-            "message_type",
-            "message type; perspective_event for a projection",
-        )
-        .strip_namespace()
-        .with_cell(|row| row.letter.message_type.clone().into()),
-        Column::new("failure_reason", "why the message was dead-lettered")
-            .with_cell(|row| row.letter.failure_reason.to_string().into()),
-        Column::new("attempts", "number of attempts before it was dead-lettered")
-            .align_right()
-            .with_cell(|row| row.letter.attempts.into()),
-        Column::new("dead_lettered_at", "when the message was dead-lettered")
-            .with_cell(|row| row.letter.dead_lettered_at.into()),
-        STATUS.with_cell(|row| status_cell(row.letter.status)),
-        NEXT_AT.with_cell(|row| next_at(&row.letter).into()),
-        Column::new("signature", "error signature")
-            .with_cell(|row| signature_cell(row.letter.error_text.as_deref())),
-        Column::new("error", "first 4,000 characters of the error")
-            .with_cell(|row| error_cell(row.letter.error_text.as_deref())),
-        Column::new(
-            "message_id",
-            "message ID (event_work_id for a perspective event)",
-        )
-        .with_cell(|row| row.letter.source_id.into()),
-        Column::new("stream_id", "stream ID").with_cell(|row| row.letter.stream_id.into()),
-        Column::new("destination", "destination of an outbox message")
-            .with_cell(|row| row.letter.destination.clone().into()),
-        Column::new("perspective_name", "perspective name, for a projection")
-            .with_cell(|row| row.letter.perspective_name.clone().into()),
-        Column::new(
-            "generation",
-            "generation of the service when it was dead-lettered",
-        )
-        .with_cell(|row| row.letter.generation.clone().into()),
-        Column::new("recovery_attempts", "number of recovery attempts")
-            .align_right()
-            .with_cell(|row| row.letter.recovery_attempts.into()),
-        Column::new("recovered_at", "when it was recovered")
-            .with_cell(|row| row.letter.recovered_at.into()),
-        Column::new("disposition", "the operator's decision")
-            .with_cell(|row| row.letter.disposition.to_string().into()),
-        Column::new("fingerprint", "error fingerprint computed by the service")
-            .with_cell(|row| row.letter.error_fingerprint.clone().into()),
-        VERDICT.with_cell(|row| verdict_cell(row.judgement.as_ref())),
-        RULE.with_cell(|row| rule_cell(row.judgement.as_ref())),
-        ATTEMPTS_USED_UP.with_cell(|row| attempts_used_up_cell(row.judgement.as_ref())),
-        Column::new("tenant", "the message's tenant; null if it has none")
-            .requires_lookup(ColumnLookup::Tenant)
-            .with_cell(|row| row.tenant.clone().into()),
-        CAUSE.with_cell(|row| cause_cell(row.judgement.as_ref())),
-        HELD_BY.with_cell(|row| row.held_by.clone().into()),
-        HELD_UNTIL.with_cell(|row| held_until_cell(&row.letter)),
-        REPLACED_BY.with_cell(|row| row.letter.replaced_by.into()),
-        RECOVERY_STATUS.with_cell(|row| row.letter.recovery_status.to_string().into()),
-    ],
+        /// dead letter ID
+        [locates_payload(PayloadSource::Service)] dead_letter_id: row.letter.dead_letter_id,
+        /// source: outbox, inbox, perspective or broker
+        table: row.letter.source_table.short_name(),
+        /// message type; perspective_event for a projection
+        [strip_namespace] message_type: row.letter.message_type,
+        /// why the message was dead-lettered
+        failure_reason: row.letter.failure_reason.to_string(),
+        /// number of attempts before it was dead-lettered
+        attempts: row.letter.attempts,
+        /// when the message was dead-lettered
+        dead_lettered_at: row.letter.dead_lettered_at,
+        STATUS: status_cell(row.letter.status),
+        NEXT_AT: next_at(&row.letter),
+        /// error signature
+        signature: signature_cell(row.letter.error_text.as_deref()),
+        /// first 4,000 characters of the error
+        error: error_cell(row.letter.error_text.as_deref()),
+        /// message ID (event_work_id for a perspective event)
+        message_id: row.letter.source_id,
+        /// stream ID
+        stream_id: row.letter.stream_id,
+        /// destination of an outbox message
+        destination: row.letter.destination,
+        /// perspective name, for a projection
+        perspective_name: row.letter.perspective_name,
+        /// generation of the service when it was dead-lettered
+        generation: row.letter.generation,
+        /// number of recovery attempts
+        recovery_attempts: row.letter.recovery_attempts,
+        /// when it was recovered
+        recovered_at: row.letter.recovered_at,
+        /// the operator's decision
+        disposition: row.letter.disposition.to_string(),
+        /// error fingerprint computed by the service
+        fingerprint: row.letter.error_fingerprint,
+        VERDICT: verdict_cell(row.judgement.as_ref()),
+        RULE: rule_cell(row.judgement.as_ref()),
+        ATTEMPTS_USED_UP: attempts_used_up_cell(row.judgement.as_ref()),
+        /// the message's tenant; null if it has none
+        [requires_lookup(ColumnLookup::Tenant)] tenant,
+        CAUSE: cause_cell(row.judgement.as_ref()),
+        HELD_BY: row.held_by,
+        HELD_UNTIL: held_until_cell(&row.letter),
+        REPLACED_BY: row.letter.replaced_by,
+        RECOVERY_STATUS: row.letter.recovery_status.to_string(),
+    }),
     id: "dead_letter_id",
     shape: ReportShape::Table(TABLE),
     summary: &[],

@@ -16,7 +16,7 @@ use crate::domain::judgement::ErrorCause;
 use crate::domain::outcome::Doubt;
 use crate::domain::recovery_policy::{AT_NEXT_SCAN, PolicyStep, RecoveryEndState, next_step};
 use crate::domain::signature::{ErrorGroupKey, signature};
-use crate::output::format::{Cell, Column, Entry, Field, Layout, Screen, Text, Tone, short_type};
+use crate::output::format::{Cell, Entry, Field, Layout, Screen, Text, Tone, fields, short_type};
 use crate::reporting::columns::{ERROR, status_cell};
 use crate::reporting::error_cells::{activity_text, error_cell, group_selector};
 use crate::reporting::error_excerpt;
@@ -24,16 +24,12 @@ use crate::store::DecodedRow;
 use crate::store::service::dead_letters::damage::WAS_DAMAGED;
 use crate::store::service::dead_letters::successors::SuccessorFate;
 
-const OTHER_DEAD_LETTERS: &[Field<DeadLetterDetails>] = &[
-    Column::titled("ID")
-        .short_ids(IdSpace::DeadLetters)
-        .with_cell(|other| other.letter().dead_letter_id.into()),
-    Column::titled("Age")
-        .align_right()
-        .with_cell(|other| Cell::Age(other.letter().dead_lettered_at)),
-    Column::titled("Status").with_cell(|other| status_cell(other.status)),
-    ERROR.with_cell(|other| error_cell(other.letter().error_text.as_deref())),
-];
+const OTHER_DEAD_LETTERS: &[Field<DeadLetterDetails>] = &fields!(|other| {
+    [short_ids(IdSpace::DeadLetters)] "ID": other.letter().dead_letter_id,
+    "Age": Cell::Age(other.letter().dead_lettered_at),
+    "Status": status_cell(other.status),
+    ERROR: error_cell(other.letter().error_text.as_deref()),
+});
 
 /// Draws each of `subjects` in full, followed by the other `rows` of its message.
 pub(super) fn draw(

@@ -17,7 +17,7 @@ use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, Format, Layout, ReportKind, ReportShape, Screen, Summary, TimedStatus,
+    Cell, Format, Layout, ReportKind, ReportShape, Screen, Summary, TimedStatus, fields,
 };
 use crate::output::terminal::Console;
 use crate::reporting::error_cells::{error_cell, short_headline};
@@ -207,58 +207,32 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
     name: "operation-outcomes",
     version: 1,
     doc: "A group of an operation's messages with the same outcome, or a single message",
-    columns: &[
-        Column::new("operation_id", "the operation")
-            .wide_only()
-            .with_cell(|group| group.operation.into()),
-        Column::new(
-            "outcome",
-            "dead-again, refused (the service did not requeue it), failing (still queued and has \
-             failed again), sent-damaged (by the retry of an older service), \
-             maybe-deleted (gone, possibly deleted without being handled), not-requeued (the \
-             change left it a dead letter, or purged that), waiting, settled (gone, with no new \
-             dead letter), or processed",
-        )
-        .with_cell(outcome_cell),
-        Column::new(
-            "evidence",
-            "evidence for the outcome: dead-letter, row, event, receptor or cursor; null if the \
-             message is simply gone",
-        )
-        .wide_only()
-        .with_cell(evidence_cell),
-        Column::new("count", "number of messages")
-            .align_right()
-            .with_cell(|group| group.count.into()),
-        Column::new("signature", "signature of the new error")
-            .with_cell(|group| signature_text(group).into()),
-        Column::new(
-            "error",
-            "the first message's new error, truncated to 4,000 characters",
-        )
-        .with_cell(|group| error_cell(group.first.error.as_deref())),
-        Column::new("message_id", "the first message in the group")
-            .with_cell(|group| group.first.message_id.into()),
-        Column::new(
-            "dead_letter_id",
-            "its newest dead letter since the operation; null if that was purged",
-        )
-        .low_priority()
-        .with_cell(|group| group.first.dead_letter_id.into()),
-        Column::new(
-            "incarnations",
-            "highest number of dead letters for any one message since the operation",
-        )
-        .wide_only()
-        .align_right()
-        .with_cell(|group| group.incarnations.into()),
-        Column::new(
-            "shown_as",
-            "the outcome in the words of the screens, such as sent, handed to receptors or applied",
-        )
-        .wide_only()
-        .with_cell(|group| group.first.outcome.label().words().into()),
-    ],
+    columns: &fields!(|group| {
+        /// the operation
+        [wide_only] operation_id: group.operation,
+        /// dead-again, refused (the service did not requeue it), failing (still queued and has
+        /// failed again), sent-damaged (by the retry of an older service), maybe-deleted (gone,
+        /// possibly deleted without being handled), not-requeued (the change left it a dead letter,
+        /// or purged that), waiting, settled (gone, with no new dead letter), or processed
+        outcome: outcome_cell(group),
+        /// evidence for the outcome: dead-letter, row, event, receptor or cursor; null if the
+        /// message is simply gone
+        [wide_only] evidence: evidence_cell(group),
+        /// number of messages
+        count,
+        /// signature of the new error
+        signature: signature_text(group),
+        /// the first message's new error, truncated to 4,000 characters
+        error: error_cell(group.first.error.as_deref()),
+        /// the first message in the group
+        message_id: group.first.message_id,
+        /// its newest dead letter since the operation; null if that was purged
+        [low_priority] dead_letter_id: group.first.dead_letter_id,
+        /// highest number of dead letters for any one message since the operation
+        [wide_only] incarnations,
+        /// the outcome in the words of the screens, such as sent, handed to receptors or applied
+        [wide_only] shown_as: group.first.outcome.label().words(),
+    }),
     id: "message_id",
     shape: ReportShape::List,
     summary: &[

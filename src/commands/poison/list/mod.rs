@@ -28,8 +28,8 @@ use crate::flags::at_least::at_least;
 use crate::flags::filters::WorkFilterArgs;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, ColumnLookup, ColumnSelection, InService, NextStep, PayloadSource, ReportKind,
-    ReportShape,
+    Cell, ColumnLookup, ColumnSelection, InService, NextStep, PayloadSource, ReportKind,
+    ReportShape, fields,
 };
 use crate::reporting::error_cells::{error_cell, signature_cell};
 use crate::reporting::listing::FirstLines;
@@ -446,93 +446,57 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
     name: "poison-candidates",
     version: 1,
     doc: "One unprocessed work row with many attempts",
-    columns: &[
+    columns: &fields!(|row| {
         InService::SERVICE,
-        Column::new(
-            "message_id",
-            "the message (event_work_id of a perspective event)",
-        )
-        .locates_payload(PayloadSource::Service)
-        .with_cell(|row| row.work.message_id.into()),
-        Column::new("table", "outbox, inbox or perspective")
-            .with_cell(|row| row.work.table.name().into()),
-        Column::new(
-            "message_type",
-            "message type, or the perspective name for a perspective event",
-        )
-        .strip_namespace()
-        .with_cell(|row| row.work.subject_name().into()),
-        Column::new(
-            "tries",
-            "the count used for sorting and dead-lettering: attempts, or failures for a projection",
-        )
-        .align_right()
-        .table_only()
-        .with_cell(|row| row.work.tries().into()),
-        Column::new("attempts", "number of times it has been claimed")
-            .align_right()
-            .with_cell(|row| row.work.attempts.into()),
-        Column::new(
-            "failures",
-            "failures of a perspective event; null if the service doesn't count them",
-        )
-        .align_right()
-        .with_cell(|row| row.work.failures.into()),
-        Column::new("failed", "whether a failure was ever reported (Failed bit)")
-            .with_cell(|row| row.work.status.is_failed().into()),
-        Column::new(
-            "failure_reason",
-            "the latest failure reason; new rows also start as unknown",
-        )
-        .with_cell(|row| failure_reason(&row.work).into()),
-        Column::new(
-            "state",
-            "waiting, leased, retrying, scheduled, parked or coalescing",
-        )
-        .with_cell(|row| row.state.name().into()),
-        Column::new(
-            "scheduled_for",
-            "earliest time it can be claimed; infinity if parked",
-        )
-        .future_time()
-        .with_cell(|row| row.work.scheduled_for.into()),
-        Column::new(
-            "dies_in",
-            "minimum time until the service dead-letters it and later messages run without it; \
-             null if it is parked, leased or coalescing, was never attempted, will never be \
-             claimed, or has no known limit",
-        )
-        .with_cell(|row| row.dead_lettered_in.into()),
-        Column::new("signature", "the error signature")
-            .with_cell(|row| signature_cell(row.work.error.as_deref())),
-        Column::new("error", "the latest error, truncated to 4,000 characters")
-            .with_cell(|row| error_cell(row.work.error.as_deref())),
-        Column::new("created_at", "when it was stored").with_cell(|row| row.work.created_at.into()),
-        Column::new("stream_id", "the stream").with_cell(|row| row.work.stream_id.into()),
-        Column::new("destination", "the destination of an outbox row")
-            .with_cell(|row| row.work.destination.clone().into()),
-        Column::new("handler_name", "the handler of an inbox row")
-            .with_cell(|row| row.work.handler_name.clone().into()),
-        Column::new(
-            "perspective_name",
-            "perspective name, for perspective events",
-        )
-        .with_cell(|row| row.work.perspective_name.clone().into()),
-        Column::new(
-            "instance_id",
-            "the instance that holds or last held the lease",
-        )
-        .with_cell(|row| row.work.instance_id.into()),
-        Column::new("lease_expiry", "when the lease expires")
-            .future_time()
-            .with_cell(|row| row.work.lease_expiry.into()),
-        Column::new("at_most_once", "the at-most-once schedule it belongs to")
-            .with_cell(|row| row.work.at_most_once_schedule.clone().into()),
-        VERDICT.with_cell(|row| verdict_cell(row.judged.judgement.as_ref())),
-        RULE.with_cell(|row| rule_cell(row.judged.judgement.as_ref())),
-        ATTEMPTS_USED_UP.with_cell(|row| attempts_used_up_cell(row.judged.judgement.as_ref())),
-        CAUSE.with_cell(|row| cause_cell(row.judged.judgement.as_ref())),
-    ],
+        /// the message (event_work_id of a perspective event)
+        [locates_payload(PayloadSource::Service)] message_id: row.work.message_id,
+        /// outbox, inbox or perspective
+        table: row.work.table.name(),
+        /// message type, or the perspective name for a perspective event
+        [strip_namespace] message_type: row.work.subject_name(),
+        /// the count used for sorting and dead-lettering: attempts, or failures for a projection
+        [table_only] tries: row.work.tries(),
+        /// number of times it has been claimed
+        attempts: row.work.attempts,
+        /// failures of a perspective event; null if the service doesn't count them
+        failures: row.work.failures,
+        /// whether a failure was ever reported (Failed bit)
+        failed: row.work.status.is_failed(),
+        /// the latest failure reason; new rows also start as unknown
+        failure_reason: failure_reason(&row.work),
+        /// waiting, leased, retrying, scheduled, parked or coalescing
+        state: row.state.name(),
+        /// earliest time it can be claimed; infinity if parked
+        [future_time] scheduled_for: row.work.scheduled_for,
+        /// minimum time until the service dead-letters it and later messages run without it; null
+        /// if it is parked, leased or coalescing, was never attempted, will never be claimed, or
+        /// has no known limit
+        dies_in: row.dead_lettered_in,
+        /// the error signature
+        signature: signature_cell(row.work.error.as_deref()),
+        /// the latest error, truncated to 4,000 characters
+        error: error_cell(row.work.error.as_deref()),
+        /// when it was stored
+        created_at: row.work.created_at,
+        /// the stream
+        stream_id: row.work.stream_id,
+        /// the destination of an outbox row
+        destination: row.work.destination,
+        /// the handler of an inbox row
+        handler_name: row.work.handler_name,
+        /// perspective name, for perspective events
+        perspective_name: row.work.perspective_name,
+        /// the instance that holds or last held the lease
+        instance_id: row.work.instance_id,
+        /// when the lease expires
+        [future_time] lease_expiry: row.work.lease_expiry,
+        /// the at-most-once schedule it belongs to
+        at_most_once: row.work.at_most_once_schedule,
+        VERDICT: verdict_cell(row.judged.judgement.as_ref()),
+        RULE: rule_cell(row.judged.judgement.as_ref()),
+        ATTEMPTS_USED_UP: attempts_used_up_cell(row.judged.judgement.as_ref()),
+        CAUSE: cause_cell(row.judged.judgement.as_ref()),
+    }),
     id: "message_id",
     shape: ReportShape::Table(TABLE),
     summary: &[],

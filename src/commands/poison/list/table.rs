@@ -10,31 +10,25 @@ use crate::base::text::counted;
 use crate::domain::attempt_limit::{AttemptLimit, RetryEnd};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
-use crate::output::format::{Cell, Column, Field, InService, Tone};
+use crate::output::format::{Cell, Field, InService, Tone, fields};
 use crate::reporting::columns::{ERROR, MESSAGE};
 use crate::reporting::error_cells::error_cell;
 
-pub(super) const TABLE: &[Field<InService<PoisonRow>>] = &[
-    Column::titled("ID")
-        .showing("message_id")
-        .short_ids(IdSpace::Messages)
-        .with_cell(|row| row.work.message_id.into()),
-    Column::titled("Queue")
-        .showing("table")
-        .low_priority()
-        .with_cell(|row| row.work.table.queue_name().into()),
-    MESSAGE.with_cell(|row| row.work.subject_name().into()),
-    Column::titled("Attempts")
-        .align_right()
-        .with_cell(|row| row.work.tries().into()),
-    Column::titled("Status")
-        .medium_priority()
-        .with_cell(|row| row.status_cell()),
-    ERROR.with_cell(|row| match &row.work.error {
+pub(super) const TABLE: &[Field<InService<PoisonRow>>] = &fields!(|row| {
+    [showing("message_id"), short_ids(IdSpace::Messages)] "ID": row.work.message_id,
+    [showing("table"), low_priority] "Queue": row.work.table.queue_name(),
+    MESSAGE: row.work.subject_name(),
+    "Attempts": row.work.tries(),
+    [medium_priority] "Status": row.status_cell(),
+    ERROR: reported_error_cell(row),
+});
+
+fn reported_error_cell(row: &PoisonRow) -> Cell {
+    match &row.work.error {
         None if row.work.fails_silently() => Cell::Absent("(none reported)"),
         error => error_cell(error.as_deref()),
-    }),
-];
+    }
+}
 
 impl PoisonRow {
     /// What sets the message apart from one that just waits for its next attempt.

@@ -6,7 +6,7 @@ use clap::Args;
 
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::output::format::{ReportKind, ReportShape, Summary, fields};
 use crate::session::context::Context;
 use crate::store::operator::approvals::{self, ApprovalRule};
 
@@ -38,27 +38,17 @@ pub static KIND: ReportKind<ApprovalRule> = ReportKind {
     name: "policy",
     version: 1,
     doc: "One rule that requires approval for changes or logs payload views",
-    columns: &[
-        Column::new(
-            "action",
-            "the action; any means all message changes and refunds, replay also the other ways to \
-             let dead letters run, compensate every refund, and reconcile the repairs of \
-             `reconcile --apply`",
-        )
-        .with_cell(|rule| rule.action.as_str().into()),
-        Column::new(
-            "environment",
-            "the profile's environment; any means all environments",
-        )
-        .with_cell(|rule| rule.environment.as_str().into()),
-        Column::new(
-            "over_items",
-            "changes to more items than this need approval; views of more messages than this are \
-             logged",
-        )
-        .align_right()
-        .with_cell(|rule| rule.over_items.into()),
-    ],
+    columns: &fields!(|rule| {
+        /// the action; any means all message changes and refunds, replay also the other ways to let
+        /// dead letters run, compensate every refund, and reconcile the repairs of `reconcile
+        /// --apply`
+        action: rule.action.as_str(),
+        /// the profile's environment; any means all environments
+        environment: rule.environment.as_str(),
+        /// changes to more items than this need approval; views of more messages than this are
+        /// logged
+        over_items,
+    }),
     id: "action",
     shape: ReportShape::List,
     summary: &[],

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{BlockedHead, table};
 use crate::domain::diagnosis::LaneSurvey;
-use crate::output::format::{Column, InService, PayloadSource, ReportKind, ReportShape};
+use crate::output::format::{InService, PayloadSource, ReportKind, ReportShape, fields};
 use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::verdicts::{ERROR_CAUSE, RULE, VERDICT, cause_cell, rule_cell, verdict_cell};
 
@@ -14,61 +14,42 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
     version: 1,
     doc: "A queue that is blocked or stuck: a stream's outbox, its inbox, or its items for one \
           perspective. A row without a stream counts as its own queue",
-    columns: &[
+    columns: &fields!(|head| {
         InService::SERVICE,
-        Column::new("stream_id", "stream id; null if the row has no stream")
-            .with_cell(|head| head.stream_id.into()),
-        Column::new("table", "outbox, inbox or perspective")
-            .with_cell(|head| head.facts.row.table.name().into()),
-        Column::new("perspective_name", "perspective name, for projections")
-            .with_cell(|head| head.facts.row.perspective_name.clone().into()),
-        Column::new(
-            "message_id",
-            "the head: the blocking row or, if none is blocking, the stuck row (event_work_id for \
-             a perspective event)",
-        )
-        .locates_payload(PayloadSource::Service)
-        .with_cell(|head| head.facts.row.message_id.into()),
-        Column::new(
-            "cause",
-            "why the head isn't running; same values as in stream-diagnosis",
-        )
-        .no_truncate()
-        .with_cell(|head| head.cause.name().into()),
-        Column::new(
-            "stalled",
-            "whether the head is stuck until someone intervenes",
-        )
-        .with_cell(|head| head.cause.is_stalled().into()),
-        Column::new("since", "when the head was created").with_cell(|head| head.since.into()),
-        Column::new(
-            "next_at",
-            "when the next automatic action is due; infinity means never",
-        )
-        .future_time()
-        .with_cell(|head| head.cause.next_change_at().into()),
-        Column::new("attempts", "number of times the head has been claimed")
-            .align_right()
-            .with_cell(|head| head.facts.row.attempts.into()),
-        Column::new(
-            "followers",
-            "number of rows behind the head; null if it blocks none or they weren't counted (see \
-             --count-followers)",
-        )
-        .align_right()
-        .with_cell(|head| head.followers.into()),
-        Column::new("message_type", "message type of the head")
-            .with_cell(|head| head.facts.row.message_type.clone().into()),
-        Column::new("error", "first line of the head's last error")
-            .with_cell(|head| first_line_cell(head.facts.row.error.as_deref())),
-        Column::new("instance_id", "instance that holds the head's lease")
-            .with_cell(|head| head.facts.row.instance_id.into()),
-        Column::new("operation_id", "whizbang operation that parked the head")
-            .with_cell(|head| head.parked_by().into()),
-        VERDICT.with_cell(|head| verdict_cell(head.judgement.as_ref())),
-        RULE.with_cell(|head| rule_cell(head.judgement.as_ref())),
-        ERROR_CAUSE.with_cell(|head| cause_cell(head.judgement.as_ref())),
-    ],
+        /// stream id; null if the row has no stream
+        stream_id,
+        /// outbox, inbox or perspective
+        table: head.facts.row.table.name(),
+        /// perspective name, for projections
+        perspective_name: head.facts.row.perspective_name,
+        /// the head: the blocking row or, if none is blocking, the stuck row (event_work_id for a
+        /// perspective event)
+        [locates_payload(PayloadSource::Service)] message_id: head.facts.row.message_id,
+        /// why the head isn't running; same values as in stream-diagnosis
+        [no_truncate] cause: head.cause.name(),
+        /// whether the head is stuck until someone intervenes
+        stalled: head.cause.is_stalled(),
+        /// when the head was created
+        since,
+        /// when the next automatic action is due; infinity means never
+        [future_time] next_at: head.cause.next_change_at(),
+        /// number of times the head has been claimed
+        attempts: head.facts.row.attempts,
+        /// number of rows behind the head; null if it blocks none or they weren't counted (see
+        /// --count-followers)
+        followers,
+        /// message type of the head
+        message_type: head.facts.row.message_type,
+        /// first line of the head's last error
+        error: first_line_cell(head.facts.row.error.as_deref()),
+        /// instance that holds the head's lease
+        instance_id: head.facts.row.instance_id,
+        /// whizbang operation that parked the head
+        operation_id: head.parked_by(),
+        VERDICT: verdict_cell(head.judgement.as_ref()),
+        RULE: rule_cell(head.judgement.as_ref()),
+        ERROR_CAUSE: cause_cell(head.judgement.as_ref()),
+    }),
     id: "message_id",
     shape: ReportShape::Table(table::COLUMNS),
     summary: SURVEY_FIELDS,

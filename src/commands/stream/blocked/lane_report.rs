@@ -11,7 +11,7 @@ use crate::domain::diagnosis::{
 use crate::domain::judgement::Judgement;
 use crate::domain::work_row::WorkRow;
 use crate::output::format::{
-    Cell, Column, ColumnLookup, Field, InService, NestedRows, ReportKind, ReportShape,
+    Cell, ColumnLookup, Field, InService, NestedRows, ReportKind, ReportShape, fields,
 };
 use crate::reporting::error_cells::first_line_cell;
 use crate::reporting::verdicts::{ERROR_CAUSE, cause_cell, rule_cell, verdict_cell};
@@ -155,240 +155,156 @@ fn rows_or_null<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borr
     }
 }
 
-const FURTHER_BLOCKER_COLUMNS: &[Field<(RowFacts, WaitCause)>] = &[
-    Column::new("message_id", "another blocking row behind the head")
-        .with_cell(|(facts, _)| facts.row.message_id.into()),
-    Column::new("cause", "why it isn't running").with_cell(|(_, cause)| cause.name().into()),
-    Column::new("since", "when it was created").with_cell(|(facts, _)| facts.row.created_at.into()),
-    Column::new(
-        "next_at",
-        "when the next automatic action is due; infinity means never",
-    )
-    .future_time()
-    .with_cell(|(_, cause)| cause.next_change_at().into()),
-    Column::new("attempts", "number of times it has been claimed")
-        .align_right()
-        .with_cell(|(facts, _)| facts.row.attempts.into()),
-    Column::new("error", "first line of its last error")
-        .with_cell(|(facts, _)| first_line_cell(facts.row.error.as_deref())),
-];
+const FURTHER_BLOCKER_COLUMNS: &[Field<(RowFacts, WaitCause)>] = &fields!(|(facts, cause)| {
+    /// another blocking row behind the head
+    message_id: facts.row.message_id,
+    /// why it isn't running
+    cause: cause.name(),
+    /// when it was created
+    since: facts.row.created_at,
+    /// when the next automatic action is due; infinity means never
+    [future_time] next_at: cause.next_change_at(),
+    /// number of times it has been claimed
+    attempts: facts.row.attempts,
+    /// first line of its last error
+    error: first_line_cell(facts.row.error.as_deref()),
+});
 
-const REMEDY_COLUMNS: &[Field<LaneRemedy>] = &[
-    Column::new("remedy", "wait, retry, release, park or promote")
-        .with_cell(|remedy| remedy.kind.name().into()),
-    Column::new(
-        "claimable",
-        "number of rows in the stream that become claimable; null if unknown",
-    )
-    .align_right()
-    .with_cell(|remedy| remedy.claimable_count.into()),
-    Column::new(
-        "still_blocked_by",
-        "number of rows that still block the stream",
-    )
-    .align_right()
-    .with_cell(|remedy| remedy.remaining_blocker_count.into()),
-    Column::new("effect", "effect on the message and the messages behind it")
-        .no_truncate()
-        .with_cell(|remedy| remedy.effect.clone().into()),
-    Column::new(
-        "command",
-        "command to run; null if none is needed or none would help",
-    )
-    .wide_only()
-    .no_truncate()
-    .with_cell(|remedy| remedy.command.clone().into()),
-];
+const REMEDY_COLUMNS: &[Field<LaneRemedy>] = &fields!(|remedy| {
+    /// wait, retry, release, park or promote
+    remedy: remedy.kind.name(),
+    /// number of rows in the stream that become claimable; null if unknown
+    claimable: remedy.claimable_count,
+    /// number of rows that still block the stream
+    still_blocked_by: remedy.remaining_blocker_count,
+    /// effect on the message and the messages behind it
+    [no_truncate] effect,
+    /// command to run; null if none is needed or none would help
+    [wide_only, no_truncate] command,
+});
 
-const CHOICE_COLUMNS: &[Field<String>] =
-    &[
-        Column::new("choice", "a remedy and its effect, or its command")
-            .no_truncate()
-            .with_cell(|line| line.as_str().into()),
-    ];
+const CHOICE_COLUMNS: &[Field<String>] = &fields!(|line| {
+    /// a remedy and its effect, or its command
+    [no_truncate] choice: line.as_str(),
+});
 
-const COMMAND_COLUMNS: &[Field<String>] =
-    &[Column::new("command", "commands that apply the remedies")
-        .no_truncate()
-        .with_cell(|command| command.as_str().into())];
+const COMMAND_COLUMNS: &[Field<String>] = &fields!(|command| {
+    /// commands that apply the remedies
+    [no_truncate] command: command.as_str(),
+});
 
 pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
     name: "stream-diagnosis",
     version: 1,
     doc: "One queue of a stream: its outbox, its inbox, or its items for one perspective",
-    columns: &[
+    columns: &fields!(|lane| {
         InService::SERVICE,
-        Column::new("verdict", "status, in words")
-            .headline()
-            .with_cell(|lane| lane.diagnosis.summary.clone().into()),
-        Column::new("why", "why the row isn't running, in words")
-            .with_cell(|lane| lane.diagnosis.explanation().into()),
-        Column::new(
-            "asked",
-            "status of the message you asked about, if the verdict is about a different message",
-        )
-        .with_label("Your message")
-        .with_cell(|lane| lane.diagnosis.requested_row_state.clone().into()),
-        Column::new("stream_id", "stream id").with_cell(|lane| lane.stream.into()),
-        Column::new("table", "outbox, inbox or perspective")
-            .with_cell(|lane| lane.diagnosis.lane.table.name().into()),
-        Column::new("perspective_name", "perspective name, for projections")
-            .with_cell(|lane| lane.diagnosis.lane.perspective.clone().into()),
-        Column::new(
-            "state",
-            "blocked, stalled (stuck until someone intervenes), waiting, moving or unknown",
-        )
-        .ids_only_for(&["blocked", "stalled"])
-        .with_cell(|lane| lane.diagnosis.status.name().into()),
-        Column::new(
-            "cause",
-            "retry-scheduled, retried-past-limit, parked, at-most-once, live-lease, \
-             dead-lease-instance-gone, \
-             dead-lease-not-reclaimed, dead-lease-instance-alive, unclaimed-no-instance, \
-             unclaimed-owned-by-another, unclaimed, instance-stopped, instance-not-claiming, \
-             partition-map-invalid, never-event-body-missing, partition-without-owner, \
-             partition-handover-overdue, awaits-commit-sequence, coalescing, never-no-stream, \
-             never-state-missing, never-no-partition, never-event-missing, never-event-unstamped, \
-             never-lease-without-end, cursor-locked, cursor-rewinding, finished-but-scheduled, \
-             set-aside, in-wave, queue-stopped, broker-down, \
-             idle-work, not-blocked or unknown",
-        )
-        .with_cell(|lane| lane.cause().map(WaitCause::name).into()),
-        Column::new(
-            "stalled",
-            "whether the row is stuck until someone intervenes",
-        )
-        .with_cell(|lane| lane.cause().map(WaitCause::is_stalled).into()),
-        Column::new(
-            "message_id",
-            "the head (the earliest blocking row) or, if none is blocking, the row that the state \
-             describes",
-        )
-        .with_cell(|lane| lane.subject().map(|row| row.message_id).into()),
-        Column::new("message_type", "message type").with_cell(|lane| lane.message_type().into()),
-        Column::new(
-            "destination",
-            "destination of an outbox row, or handler of an inbox row",
-        )
-        .with_cell(|lane| lane.destination().into()),
-        Column::new("since", "when it was created")
-            .with_cell(|lane| lane.subject().map(|row| row.created_at).into()),
-        Column::new(
-            "next_at",
-            "when the next automatic action is due; infinity means never",
-        )
-        .future_time()
-        .with_cell(|lane| lane.cause().and_then(WaitCause::next_change_at).into()),
-        Column::new("attempts", "number of times it has been claimed")
-            .with_cell(|lane| lane.subject().map(|row| row.attempts).into()),
-        Column::new(
-            "failures",
-            "number of reported failures, for projections that count them",
-        )
-        .with_cell(|lane| lane.subject().and_then(|row| row.failures).into()),
-        Column::new("failure_reason", "reason for the last failure")
-            .with_cell(|lane| lane.failure_reason().into()),
-        Column::new("error", "first line of its last error")
-            .with_cell(|lane| first_line_cell(lane.error())),
-        Column::new("instance_id", "instance that holds the lease")
-            .with_cell(|lane| lane.subject().and_then(|row| row.instance_id).into()),
-        Column::new("leased_at", "when it was claimed, for projections")
-            .with_cell(|lane| lane.facts().and_then(|facts| facts.claimed_at).into()),
-        Column::new("lease_expiry", "when the lease expires")
-            .future_time()
-            .with_cell(|lane| lane.subject().and_then(|row| row.lease_expiry).into()),
-        Column::new(
-            "scheduled_for",
-            "earliest time it can run; infinity if parked",
-        )
-        .future_time()
-        .with_cell(|lane| lane.subject().and_then(|row| row.scheduled_for).into()),
-        Column::new("owner_instance_id", "instance that owns the stream")
-            .with_cell(|lane| lane.owner().into()),
-        Column::new("event_id", "event id, for projections")
-            .with_cell(|lane| lane.subject().and_then(|row| row.event_id).into()),
-        Column::new("operation_id", "whizbang operation that parked it")
-            .with_cell(|lane| lane.parked_by().into()),
-        Column::new(
-            "at_most_once",
-            "schedule id, if the message is an at-most-once occurrence",
-        )
-        .with_cell(|lane| lane.at_most_once().into()),
-        Column::new("schedule_key", "schedule key").with_cell(|lane| lane.schedule_key().into()),
-        Column::new("fired_at", "when the occurrence fired")
-            .with_cell(|lane| lane.occurrence().and_then(|run| run.fired_at).into()),
-        Column::new("next_fire_at", "when the schedule fires next")
-            .future_time()
-            .with_cell(|lane| lane.occurrence().and_then(|run| run.next_fire_at).into()),
-        Column::new("run_error", "error from the failed run")
-            .with_cell(|lane| first_line_cell(lane.run_error())),
-        Column::new(
-            "later_occurrences",
-            "number of later occurrences of the schedule waiting in the stream",
-        )
-        .with_cell(|lane| lane.later_occurrences().into()),
-        Column::new("columns", "raw columns of the row, if the cause is unknown")
-            .with_cell(|lane| lane.unexplained_columns().into()),
-        Column::new("waiting", "number of unprocessed rows; null if not counted")
-            .with_cell(|lane| lane.diagnosis.counts.waiting.into()),
-        Column::new("blockers", "number of blocking rows, including the head")
-            .with_cell(|lane| lane.blocker_count().into()),
-        Column::new("followers", "number of rows behind the head")
-            .with_cell(|lane| lane.followers().map(|(count, _)| count).into()),
-        Column::new(
-            "followers_exact",
-            "whether that number is exact rather than a lower bound",
-        )
-        .with_cell(|lane| lane.followers().map(|(_, exact)| exact).into()),
-        Column::new(
-            "oldest_follower_at",
-            "when the oldest row behind the head was created",
-        )
-        .with_cell(|lane| lane.diagnosis.counts.oldest_follower_at.into()),
-        Column::new("notes", "additional notes").with_cell(|lane| lane.notes().into()),
-        Column::nested(
-            "further_blockers",
-            "the first 20 other blocking rows behind the head",
-            &FURTHER_BLOCKER_COLUMNS,
-        )
-        .with_cell(|lane| rows_or_null(FURTHER_BLOCKER_COLUMNS, &lane.diagnosis.later_blockers)),
+        /// status, in words
+        [headline] verdict: lane.diagnosis.summary,
+        /// why the row isn't running, in words
+        why: lane.diagnosis.explanation(),
+        /// status of the message you asked about, if the verdict is about a different message
+        [with_label("Your message")] asked: lane.diagnosis.requested_row_state,
+        /// stream id
+        stream_id: lane.stream,
+        /// outbox, inbox or perspective
+        table: lane.diagnosis.lane.table.name(),
+        /// perspective name, for projections
+        perspective_name: lane.diagnosis.lane.perspective,
+        /// blocked, stalled (stuck until someone intervenes), waiting, moving or unknown
+        [ids_only_for(&["blocked", "stalled"])] state: lane.diagnosis.status.name(),
+        /// retry-scheduled, retried-past-limit, parked, at-most-once, live-lease,
+        /// dead-lease-instance-gone, dead-lease-not-reclaimed, dead-lease-instance-alive,
+        /// unclaimed-no-instance, unclaimed-owned-by-another, unclaimed, instance-stopped,
+        /// instance-not-claiming, partition-map-invalid, never-event-body-missing,
+        /// partition-without-owner, partition-handover-overdue, awaits-commit-sequence, coalescing,
+        /// never-no-stream, never-state-missing, never-no-partition, never-event-missing,
+        /// never-event-unstamped, never-lease-without-end, cursor-locked, cursor-rewinding,
+        /// finished-but-scheduled, set-aside, in-wave, queue-stopped, broker-down, idle-work,
+        /// not-blocked or unknown
+        cause: lane.cause().map(WaitCause::name),
+        /// whether the row is stuck until someone intervenes
+        stalled: lane.cause().map(WaitCause::is_stalled),
+        /// the head (the earliest blocking row) or, if none is blocking, the row that the state
+        /// describes
+        message_id: lane.subject().map(|row| row.message_id),
+        /// message type
+        message_type: lane.message_type(),
+        /// destination of an outbox row, or handler of an inbox row
+        destination: lane.destination(),
+        /// when it was created
+        since: lane.subject().map(|row| row.created_at),
+        /// when the next automatic action is due; infinity means never
+        [future_time] next_at: lane.cause().and_then(WaitCause::next_change_at),
+        /// number of times it has been claimed
+        attempts: lane.subject().map(|row| row.attempts),
+        /// number of reported failures, for projections that count them
+        failures: lane.subject().and_then(|row| row.failures),
+        /// reason for the last failure
+        failure_reason: lane.failure_reason(),
+        /// first line of its last error
+        error: first_line_cell(lane.error()),
+        /// instance that holds the lease
+        instance_id: lane.subject().and_then(|row| row.instance_id),
+        /// when it was claimed, for projections
+        leased_at: lane.facts().and_then(|facts| facts.claimed_at),
+        /// when the lease expires
+        [future_time] lease_expiry: lane.subject().and_then(|row| row.lease_expiry),
+        /// earliest time it can run; infinity if parked
+        [future_time] scheduled_for: lane.subject().and_then(|row| row.scheduled_for),
+        /// instance that owns the stream
+        owner_instance_id: lane.owner(),
+        /// event id, for projections
+        event_id: lane.subject().and_then(|row| row.event_id),
+        /// whizbang operation that parked it
+        operation_id: lane.parked_by(),
+        /// schedule id, if the message is an at-most-once occurrence
+        at_most_once: lane.at_most_once(),
+        /// schedule key
+        schedule_key: lane.schedule_key(),
+        /// when the occurrence fired
+        fired_at: lane.occurrence().and_then(|run| run.fired_at),
+        /// when the schedule fires next
+        [future_time] next_fire_at: lane.occurrence().and_then(|run| run.next_fire_at),
+        /// error from the failed run
+        run_error: first_line_cell(lane.run_error()),
+        /// number of later occurrences of the schedule waiting in the stream
+        later_occurrences: lane.later_occurrences(),
+        /// raw columns of the row, if the cause is unknown
+        columns: lane.unexplained_columns(),
+        /// number of unprocessed rows; null if not counted
+        waiting: lane.diagnosis.counts.waiting,
+        /// number of blocking rows, including the head
+        blockers: lane.blocker_count(),
+        /// number of rows behind the head
+        followers: lane.followers().map(|(count, _)| count),
+        /// whether that number is exact rather than a lower bound
+        followers_exact: lane.followers().map(|(_, exact)| exact),
+        /// when the oldest row behind the head was created
+        oldest_follower_at: lane.diagnosis.counts.oldest_follower_at,
+        /// additional notes
+        notes: lane.notes(),
+        /// the first 20 other blocking rows behind the head
+        [rows_of(&FURTHER_BLOCKER_COLUMNS)]
+        further_blockers: rows_or_null(FURTHER_BLOCKER_COLUMNS, &lane.diagnosis.later_blockers),
         // The remedies need the verdict, because it decides which of them comes first.
-        Column::nested(
-            "remedies",
-            "effect of each remedy on this stream, best first",
-            &REMEDY_COLUMNS,
-        )
-        .requires_lookup(ColumnLookup::Verdict)
-        .with_cell(|lane| rows_or_null(REMEDY_COLUMNS, &lane.diagnosis.advice.remedies)),
-        Column::nested(
-            "what_you_can_do",
-            "remedies that would have an effect",
-            &CHOICE_COLUMNS,
-        )
-        .table_only()
-        .requires_lookup(ColumnLookup::Verdict)
-        .with_cell(|lane| rows_or_null(CHOICE_COLUMNS, lane.choice_lines())),
-        Column::nested(
-            "commands",
-            "commands that apply the remedies",
-            &COMMAND_COLUMNS,
-        )
-        .table_only()
-        .wide_only()
-        .requires_lookup(ColumnLookup::Verdict)
-        .with_cell(|lane| rows_or_null(COMMAND_COLUMNS, lane.commands())),
-        Column::new(
-            "error_verdict",
-            "recommended action for its error (see `classify`): retry, compensate, quarantine, \
-             probe or page; null if nothing has failed",
-        )
-        .requires_lookup(ColumnLookup::Verdict)
-        .with_cell(|lane| verdict_cell(lane.judgement.as_ref())),
-        Column::new("error_rule", "rule that decided error_verdict")
-            .requires_lookup(ColumnLookup::Verdict)
-            .with_cell(|lane| rule_cell(lane.judgement.as_ref())),
-        ERROR_CAUSE.with_cell(|lane| cause_cell(lane.judgement.as_ref())),
-    ],
+        /// effect of each remedy on this stream, best first
+        [rows_of(&REMEDY_COLUMNS), requires_lookup(ColumnLookup::Verdict)]
+        remedies: rows_or_null(REMEDY_COLUMNS, &lane.diagnosis.advice.remedies),
+        /// remedies that would have an effect
+        [rows_of(&CHOICE_COLUMNS), table_only, requires_lookup(ColumnLookup::Verdict)]
+        what_you_can_do: rows_or_null(CHOICE_COLUMNS, lane.choice_lines()),
+        /// commands that apply the remedies
+        [rows_of(&COMMAND_COLUMNS), table_only, wide_only, requires_lookup(ColumnLookup::Verdict)]
+        commands: rows_or_null(COMMAND_COLUMNS, lane.commands()),
+        /// recommended action for its error (see `classify`): retry, compensate, quarantine, probe
+        /// or page; null if nothing has failed
+        [requires_lookup(ColumnLookup::Verdict)]
+        error_verdict: verdict_cell(lane.judgement.as_ref()),
+        /// rule that decided error_verdict
+        [requires_lookup(ColumnLookup::Verdict)] error_rule: rule_cell(lane.judgement.as_ref()),
+        ERROR_CAUSE: cause_cell(lane.judgement.as_ref()),
+    }),
     id: "message_id",
     shape: ReportShape::Record,
     summary: &[

@@ -3,41 +3,29 @@
 use super::BlockedHead;
 use crate::base::ids::IdSpace;
 use crate::commands::stream::wait_cell::wait_cell;
-use crate::output::format::{Cell, Column, Field, InService, Tone};
+use crate::output::format::{Cell, Field, InService, Tone, fields};
 use crate::reporting::error_cells::error_cell;
 
-pub(super) const COLUMNS: &[Field<InService<BlockedHead>>] = &[
-    Column::titled("Stream")
-        .showing("stream_id")
-        .short_ids(IdSpace::Messages)
-        .with_cell(|head| head.stream_id.map_or(Cell::Absent("none"), Cell::Id)),
+pub(super) const COLUMNS: &[Field<InService<BlockedHead>>] = &fields!(|head| {
+    [showing("stream_id"), short_ids(IdSpace::Messages)]
+    "Stream": head.stream_id.map_or(Cell::Absent("none"), Cell::Id),
     // A message without a stream can only be looked up by its own id.
-    Column::titled("Message ID")
-        .short_ids(IdSpace::Messages)
-        .with_cell(|head| match head.stream_id {
-            Some(_) => Cell::None,
-            None => head.facts.row.message_id.into(),
-        }),
-    Column::titled("Queue")
-        .showing("table")
-        .medium_priority()
-        .with_cell(|head| head.mute_unless_stuck(head.facts.row.table.queue_name())),
-    Column::titled("Blocked by")
-        .strip_namespace()
-        .with_cell(|head| head.mute_unless_stuck(head.subject_name())),
-    Column::titled("Waiting")
-        .align_right()
-        .with_cell(|head| head.mute_unless_stuck(head.followers)),
-    Column::titled("For")
-        .align_right()
-        .with_cell(|head| Cell::Age(head.since)),
-    Column::titled("Why")
-        .showing("error")
-        .with_cell(|head| head.mute_unless_stuck(head.wait_cell())),
-    Column::titled("Error")
-        .low_priority()
-        .with_cell(|head| head.mute_unless_stuck(error_cell(head.facts.row.error.as_deref()))),
-];
+    [short_ids(IdSpace::Messages)] "Message ID": message_id_cell(head),
+    [showing("table"), medium_priority]
+    "Queue": head.mute_unless_stuck(head.facts.row.table.queue_name()),
+    [strip_namespace] "Blocked by": head.mute_unless_stuck(head.subject_name()),
+    "Waiting": head.mute_unless_stuck(head.followers),
+    "For": Cell::Age(head.since),
+    [showing("error")] "Why": head.mute_unless_stuck(head.wait_cell()),
+    [low_priority] "Error": head.mute_unless_stuck(error_cell(head.facts.row.error.as_deref())),
+});
+
+fn message_id_cell(head: &BlockedHead) -> Cell {
+    match head.stream_id {
+        Some(_) => Cell::None,
+        None => head.facts.row.message_id.into(),
+    }
+}
 
 impl BlockedHead {
     /// Says why the message doesn't run.

@@ -17,7 +17,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, Field, InService, NestedRows, ReportKind, ReportShape, Summary,
+    Cell, Field, InService, NestedRows, ReportKind, ReportShape, Summary, fields,
 };
 use crate::reporting::histogram::ratio;
 use crate::reporting::partial_reads::is_complete;
@@ -202,128 +202,76 @@ impl BacklogSchedule {
     }
 }
 
-const TABLE_COLUMNS: &[Field<BacklogTableRow>] = &[
-    Column::new("table", "outbox, inbox or perspective").with_cell(|row| row.table.name().into()),
-    Column::new(
-        "scheduled",
-        "number of messages scheduled to run automatically",
-    )
-    .align_right()
-    .with_cell(|row| row.schedule.auto_scheduled().count().into()),
-    Column::new("next", "when the first one is due")
-        .future_time()
-        .with_cell(|row| row.schedule.auto_scheduled().earliest().into()),
-    Column::new("latest", "when the last one is due")
-        .future_time()
-        .medium_priority()
-        .with_cell(|row| row.schedule.auto_scheduled().latest().into()),
-    Column::new("back_off", "number waiting to retry after a failure")
-        .align_right()
-        .with_cell(|row| row.schedule.with_reason(WaitReason::BackOff).count().into()),
-    Column::new("planned", "number scheduled by the service or an operator")
-        .align_right()
-        .with_cell(|row| row.schedule.with_reason(WaitReason::Planned).count().into()),
-    Column::new(
-        "parked",
-        "number of parked messages, which won't run until unparked",
-    )
-    .align_right()
-    .with_cell(|row| row.schedule.with_reason(WaitReason::Parked).count().into()),
-    Column::new(
-        "coalescing",
-        "number of messages waiting to be grouped; no action needed",
-    )
-    .align_right()
-    .low_priority()
-    .with_cell(|row| {
-        row.schedule
-            .with_reason(WaitReason::Coalescing)
-            .count()
-            .into()
-    }),
-];
+const TABLE_COLUMNS: &[Field<BacklogTableRow>] = &fields!(|row| {
+    /// outbox, inbox or perspective
+    table: row.table.name(),
+    /// number of messages scheduled to run automatically
+    scheduled: row.schedule.auto_scheduled().count(),
+    /// when the first one is due
+    [future_time] next: row.schedule.auto_scheduled().earliest(),
+    /// when the last one is due
+    [future_time, medium_priority] latest: row.schedule.auto_scheduled().latest(),
+    /// number waiting to retry after a failure
+    back_off: row.schedule.with_reason(WaitReason::BackOff).count(),
+    /// number scheduled by the service or an operator
+    planned: row.schedule.with_reason(WaitReason::Planned).count(),
+    /// number of parked messages, which won't run until unparked
+    parked: row.schedule.with_reason(WaitReason::Parked).count(),
+    /// number of messages waiting to be grouped; no action needed
+    [low_priority] coalescing: row.schedule.with_reason(WaitReason::Coalescing).count(),
+});
 
-const BUCKET_COLUMNS: &[Field<BacklogBucketRow>] = &[
-    Column::new("due_in", "time until the messages are due")
-        .with_cell(|row| future_bucket_name(row.bucket).into()),
-    Column::new("count", "number of messages due in this period")
-        .align_right()
-        .with_cell(|row| row.schedule.count().into()),
-    Column::new("bar", "the count, as a bar")
-        .table_only()
-        .with_cell(|row| Cell::Bar(ratio(row.schedule.count(), row.max_count))),
-    Column::new("outbox", "number in the outbox")
-        .align_right()
-        .with_cell(|row| row.schedule.in_table(WorkTable::Outbox).count().into()),
-    Column::new("inbox", "number in the inbox")
-        .align_right()
-        .with_cell(|row| row.schedule.in_table(WorkTable::Inbox).count().into()),
-    Column::new("perspective", "number of perspective events")
-        .align_right()
-        .with_cell(|row| row.schedule.in_table(WorkTable::Perspective).count().into()),
-];
+const BUCKET_COLUMNS: &[Field<BacklogBucketRow>] = &fields!(|row| {
+    /// time until the messages are due
+    due_in: future_bucket_name(row.bucket),
+    /// number of messages due in this period
+    count: row.schedule.count(),
+    /// the count, as a bar
+    [table_only] bar: Cell::Bar(ratio(row.schedule.count(), row.max_count)),
+    /// number in the outbox
+    outbox: row.schedule.in_table(WorkTable::Outbox).count(),
+    /// number in the inbox
+    inbox: row.schedule.in_table(WorkTable::Inbox).count(),
+    /// number of perspective events
+    perspective: row.schedule.in_table(WorkTable::Perspective).count(),
+});
 
-const DELAY_COLUMNS: &[Field<DelayRow>] = &[
-    Column::new(
-        "why",
-        "backoff after a failed attempt, or scheduled by the service or an operator",
-    )
-    .with_cell(|row| row.description.clone().into()),
-    Column::new(
-        "delay",
-        "backoff delay: 30s times 2^attempts, at most 5m; null if the messages did not fail",
-    )
-    .low_priority()
-    .with_cell(|row| row.delay.into()),
-    Column::new("count", "number of messages")
-        .align_right()
-        .with_cell(|row| row.schedule.count().into()),
-    Column::new("next", "when the first one is due")
-        .future_time()
-        .with_cell(|row| row.schedule.earliest().into()),
-    Column::new("latest", "when the last one is due")
-        .future_time()
-        .with_cell(|row| row.schedule.latest().into()),
-];
+const DELAY_COLUMNS: &[Field<DelayRow>] = &fields!(|row| {
+    /// backoff after a failed attempt, or scheduled by the service or an operator
+    why: row.description,
+    /// backoff delay: 30s times 2^attempts, at most 5m; null if the messages did not fail
+    [low_priority] delay,
+    /// number of messages
+    count: row.schedule.count(),
+    /// when the first one is due
+    [future_time] next: row.schedule.earliest(),
+    /// when the last one is due
+    [future_time] latest: row.schedule.latest(),
+});
 
 pub static KIND: ReportKind<InService<BacklogSchedule>> = ReportKind {
     name: "backlog",
     version: 1,
     doc: "One service's messages that are scheduled for later",
-    columns: &[
+    columns: &fields!(|schedule| {
         InService::SERVICE,
-        Column::new(
-            "scheduled",
-            "number of messages scheduled to run automatically",
-        )
-        .with_cell(|schedule| schedule.auto_scheduled().count().into()),
-        Column::new("next", "when the first one is due")
-            .future_time()
-            .with_cell(|schedule| schedule.auto_scheduled().earliest().into()),
-        Column::new("latest", "when the last one is due")
-            .future_time()
-            .with_cell(|schedule| schedule.auto_scheduled().latest().into()),
-        Column::new(
-            "parked",
-            "number of parked messages, which won't run until unparked",
-        )
-        .with_cell(|schedule| schedule.with_reason(WaitReason::Parked).count().into()),
-        Column::new(
-            "coalescing",
-            "number of messages waiting to be grouped; no action needed",
-        )
-        .with_cell(|schedule| schedule.with_reason(WaitReason::Coalescing).count().into()),
-        Column::nested("tables", "breakdown by work table", &TABLE_COLUMNS)
-            .with_cell(|schedule| NestedRows::new(TABLE_COLUMNS, schedule.table_rows()).into()),
-        Column::nested("spread", "breakdown by due time", &BUCKET_COLUMNS)
-            .with_cell(|schedule| NestedRows::new(BUCKET_COLUMNS, schedule.bucket_rows()).into()),
-        Column::nested(
-            "delays",
-            "breakdown by reason for waiting, excluding parked and coalescing messages",
-            &DELAY_COLUMNS,
-        )
-        .with_cell(|schedule| NestedRows::new(DELAY_COLUMNS, schedule.delay_rows()).into()),
-    ],
+        /// number of messages scheduled to run automatically
+        scheduled: schedule.auto_scheduled().count(),
+        /// when the first one is due
+        [future_time] next: schedule.auto_scheduled().earliest(),
+        /// when the last one is due
+        [future_time] latest: schedule.auto_scheduled().latest(),
+        /// number of parked messages, which won't run until unparked
+        parked: schedule.with_reason(WaitReason::Parked).count(),
+        /// number of messages waiting to be grouped; no action needed
+        coalescing: schedule.with_reason(WaitReason::Coalescing).count(),
+        /// breakdown by work table
+        [rows_of(&TABLE_COLUMNS)] tables: NestedRows::new(TABLE_COLUMNS, schedule.table_rows()),
+        /// breakdown by due time
+        [rows_of(&BUCKET_COLUMNS)] spread: NestedRows::new(BUCKET_COLUMNS, schedule.bucket_rows()),
+        /// breakdown by reason for waiting, excluding parked and coalescing messages
+        [rows_of(&DELAY_COLUMNS)] delays: NestedRows::new(DELAY_COLUMNS, schedule.delay_rows()),
+    }),
     id: "service",
     shape: ReportShape::Record,
     summary: &[],

@@ -5,20 +5,16 @@ use crate::base::text::counted;
 use crate::domain::histogram::future_bucket_name;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
-use crate::output::format::{Cell, Column, Entry, Field, InService, Layout, Screen, Text, Tone};
+use crate::output::format::{Cell, Entry, Field, InService, Layout, Screen, Text, Tone, fields};
 use crate::reporting::histogram::ratio;
 use crate::store::service::work_rows::backlog::WaitReason;
 use crate::store::service::work_rows::overview::{WorkCounts, WorkCountsByTable};
 
-const DUE_TIMES: &[Field<BacklogBucketRow>] = &[
-    Column::titled("Due in").with_cell(|row| future_bucket_name(row.bucket).into()),
-    Column::titled("Count")
-        .align_right()
-        .with_cell(|row| row.schedule.count().into()),
-    Column::titled("")
-        .low_priority()
-        .with_cell(|row| Cell::Bar(ratio(row.schedule.count(), row.max_count))),
-];
+const DUE_TIMES: &[Field<BacklogBucketRow>] = &fields!(|row| {
+    "Due in": future_bucket_name(row.bucket),
+    "Count": row.schedule.count(),
+    [low_priority] "": Cell::Bar(ratio(row.schedule.count(), row.max_count)),
+});
 
 /// `is_partial` says that some rows were not read, or are hidden from this role.
 pub(super) fn draw<'a>(

@@ -14,7 +14,7 @@ use crate::invocation::suggest::SuggestedCommand;
 use crate::monitoring::health::evaluate::CheckResult;
 use crate::output::format::{
     Cell, Column, Field, Format, NestedRows, RecordedReport, ReportKind, ReportShape, Summary,
-    markdown,
+    fields, markdown,
 };
 use crate::output::terminal::Console;
 use crate::session::context::Context;
@@ -355,55 +355,46 @@ fn acknowledged_reason(result: &CheckResult) -> Option<String> {
     Some(record.reason.clone())
 }
 
-const MEASUREMENT_COLUMNS: &[Field<Measurement>] = &[
-    Column::new("label", "name of the measurement, as used with -w and -c")
-        .with_cell(|measurement| measurement.label.clone().into()),
-    Column::new("value", "measured value; null if unknown")
-        .align_right()
-        .with_cell(|measurement| whole_number(measurement).into()),
-    Column::new("unit", "s for seconds, empty for a count")
-        .with_cell(|measurement| measurement.unit.uom().into()),
-    Column::new(
-        "warning",
-        "warning threshold: alerts outside this range (inside, with @)",
-    )
-    .with_cell(|measurement| range_cell(measurement.thresholds.warning.as_ref())),
-    Column::new("critical", "critical threshold: alerts outside this range")
-        .with_cell(|measurement| range_cell(measurement.thresholds.critical.as_ref())),
-    Column::new("state", "ok, warning, unknown or critical")
-        .with_cell(|measurement| measurement.state().json_name().into()),
-];
+const MEASUREMENT_COLUMNS: &[Field<Measurement>] = &fields!(|measurement| {
+    /// name of the measurement, as used with -w and -c
+    label,
+    /// measured value; null if unknown
+    value: whole_number(measurement),
+    /// s for seconds, empty for a count
+    unit: measurement.unit.uom(),
+    /// warning threshold: alerts outside this range (inside, with @)
+    warning: range_cell(measurement.thresholds.warning.as_ref()),
+    /// critical threshold: alerts outside this range
+    critical: range_cell(measurement.thresholds.critical.as_ref()),
+    /// ok, warning, unknown or critical
+    state: measurement.state().json_name(),
+});
 
 /// The report of `check` in machine formats.
 pub static KIND: ReportKind<CheckResult> = ReportKind {
     name: "check",
     version: 1,
     doc: "The result of one check for one service",
-    columns: &[
-        Column::service().with_cell(|result| result.service.clone().into()),
-        Column::new("check", "check name").with_cell(|result| result.name.into_str().into()),
-        Column::new(
-            "state",
-            "ok, warning, unknown or critical, whether or not it is acknowledged",
-        )
-        .with_cell(|result| result.state.json_name().into()),
-        Column::new("message", "the result, or why the check could not run")
-            .with_cell(|result| result.message.clone().into()),
-        Column::new("command", "command to investigate or fix the problem")
-            .with_cell(|result| format_command(result).into()),
-        Column::new(
-            "acknowledged_by",
-            "who acknowledged the check; null if nobody did or it has since gotten worse",
-        )
-        .with_cell(|result| acknowledged_by(result).into()),
-        Column::new("acknowledged_until", "when the acknowledgement expires")
-            .future_time()
-            .with_cell(|result| acknowledged_until(result).into()),
-        Column::new("acknowledged_reason", "reason for the acknowledgement")
-            .with_cell(|result| acknowledged_reason(result).into()),
-        Column::nested("measures", "the measurements", &MEASUREMENT_COLUMNS)
-            .with_cell(|result| NestedRows::new(MEASUREMENT_COLUMNS, &result.measurements).into()),
-    ],
+    columns: &fields!(|result| {
+        Column::SERVICE: result.service,
+        /// check name
+        check: result.name.into_str(),
+        /// ok, warning, unknown or critical, whether or not it is acknowledged
+        state: result.state.json_name(),
+        /// the result, or why the check could not run
+        message,
+        /// command to investigate or fix the problem
+        command: format_command(result),
+        /// who acknowledged the check; null if nobody did or it has since gotten worse
+        acknowledged_by: acknowledged_by(result),
+        /// when the acknowledgement expires
+        [future_time] acknowledged_until: acknowledged_until(result),
+        /// reason for the acknowledgement
+        acknowledged_reason: acknowledged_reason(result),
+        /// the measurements
+        [rows_of(&MEASUREMENT_COLUMNS)]
+        measures: NestedRows::new(MEASUREMENT_COLUMNS, &result.measurements),
+    }),
     id: "check",
     shape: ReportShape::Record,
     summary: &[

@@ -1,7 +1,7 @@
 //! The findings that `doctor` reports, and their report columns.
 
 use crate::error::{Error, ExitStatus, Result};
-use crate::output::format::{Column, ReportKind, ReportShape};
+use crate::output::format::{Column, ReportKind, ReportShape, fields};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
@@ -137,17 +137,17 @@ pub static KIND: ReportKind<DoctorFinding> = ReportKind {
     name: "finding",
     version: 1,
     doc: "One finding about the server, the session or a service",
-    columns: &[
-        Column::new("status", "ok, note, warning or problem")
-            .with_cell(|finding| finding.status.name().into()),
-        Column::new("check", "stable name of the check").with_cell(|finding| finding.check.into()),
-        Column::service().with_cell(|finding| finding.service.clone().into()),
-        Column::new("finding", "description of the finding")
-            .with_cell(|finding| finding.text.clone().into()),
-        Column::new("remedies", "suggested fixes, as text or statements to run").with_cell(
-            |finding| Vec::from_iter(finding.remedies.iter().map(DoctorRemedy::to_text)).into(),
-        ),
-    ],
+    columns: &fields!(|finding| {
+        /// ok, note, warning or problem
+        status: finding.status.name(),
+        /// stable name of the check
+        check,
+        Column::SERVICE: finding.service,
+        /// description of the finding
+        finding: finding.text,
+        /// suggested fixes, as text or statements to run
+        remedies: Vec::from_iter(finding.remedies.iter().map(DoctorRemedy::to_text)),
+    }),
     id: "check",
     shape: ReportShape::List,
     summary: &[

@@ -11,7 +11,9 @@ use crate::domain::work_row::WorkState;
 use crate::error::Result;
 use crate::monitoring::health::attention;
 use crate::monitoring::health::vitals::{DiagnosedLane, ServiceVitals};
-use crate::output::format::{Column, Field, Format, NestedRows, ReportKind, ReportShape, Summary};
+use crate::output::format::{
+    Column, Field, Format, NestedRows, ReportKind, ReportShape, Summary, fields,
+};
 use crate::reporting::status_fields::STATUS;
 use crate::session::context::Context;
 use crate::store::service::dead_letters::totals::StatusCount;
@@ -122,205 +124,104 @@ fn scheduled_for(row: &DiagnosedLane) -> Option<Instant> {
 }
 
 // A column is null where it does not apply.
-const WORK_TABLE_COLUMNS: &[Field<OverviewTableRow>] = &[
-    Column::new("table", "outbox, inbox or perspective").with_cell(|row| row.table.name().into()),
-    Column::new(
-        "waiting",
-        "unprocessed rows that are claimable, based on row state alone",
-    )
-    .align_right()
-    .with_cell(|row| row.count(WorkState::Waiting).into()),
-    Column::new("leased", "rows leased by an instance")
-        .align_right()
-        .with_cell(|row| row.count(WorkState::Leased).into()),
-    Column::new("retrying", "failed rows waiting for a retry")
-        .align_right()
-        .with_cell(|row| row.count(WorkState::Retrying).into()),
-    Column::new(
-        "scheduled",
-        "rows scheduled for later that have never failed",
-    )
-    .align_right()
-    .low_priority()
-    .with_cell(|row| row.count(WorkState::Scheduled).into()),
-    Column::new("parked", "rows parked indefinitely")
-        .align_right()
-        .with_cell(|row| row.count(WorkState::Parked).into()),
-    Column::new(
-        "coalescing",
-        "outbox rows waiting for the coalesce worker; these are not stuck",
-    )
-    .align_right()
-    .low_priority()
-    .with_cell(|row| row.coalescing().into()),
-    Column::new("failed", "rows in any state with the Failed bit set")
-        .align_right()
-        .with_cell(|row| row.counts.unwrap_or_default().failed.into()),
-    Column::new(
-        "poison",
-        "rows in any state that have reached --min-attempts",
-    )
-    .align_right()
-    .with_cell(|row| row.counts.map(|counts| counts.poison).into()),
-    Column::new(
-        "blocked",
-        "stream heads that block later rows, counted per table and perspective; null for the inbox \
-         unless an event blocks there",
-    )
-    .align_right()
-    .with_cell(|row| row.blocked().into()),
-    Column::new(
-        "stalled",
-        "stream heads that are stuck until someone intervenes, whether or not they block other \
-         rows",
-    )
-    .align_right()
-    .with_cell(|row| row.survey.map(|survey| survey.stalled).into()),
-    Column::new("oldest", "when the oldest unprocessed row was stored")
-        .low_priority()
-        .with_cell(|row| row.counts.and_then(|counts| counts.oldest).into()),
-    Column::new(
-        "oldest_waiting",
-        "when the oldest waiting row was stored, apart from idle work that is not late yet",
-    )
-    .with_cell(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
-    Column::new(
-        "oldest_due",
-        "when the oldest due row became due, whether or not it is leased",
-    )
-    .wide_only()
-    .with_cell(|row| row.counts.and_then(|counts| counts.oldest_due()).into()),
-];
+const WORK_TABLE_COLUMNS: &[Field<OverviewTableRow>] = &fields!(|row| {
+    /// outbox, inbox or perspective
+    table: row.table.name(),
+    /// unprocessed rows that are claimable, based on row state alone
+    waiting: row.count(WorkState::Waiting),
+    /// rows leased by an instance
+    leased: row.count(WorkState::Leased),
+    /// failed rows waiting for a retry
+    retrying: row.count(WorkState::Retrying),
+    /// rows scheduled for later that have never failed
+    [low_priority] scheduled: row.count(WorkState::Scheduled),
+    /// rows parked indefinitely
+    parked: row.count(WorkState::Parked),
+    /// outbox rows waiting for the coalesce worker; these are not stuck
+    [low_priority] coalescing: row.coalescing(),
+    /// rows in any state with the Failed bit set
+    failed: row.counts.unwrap_or_default().failed,
+    /// rows in any state that have reached --min-attempts
+    poison: row.counts.map(|counts| counts.poison),
+    /// stream heads that block later rows, counted per table and perspective; null for the inbox
+    /// unless an event blocks there
+    blocked: row.blocked(),
+    /// stream heads that are stuck until someone intervenes, whether or not they block other rows
+    stalled: row.survey.map(|survey| survey.stalled),
+    /// when the oldest unprocessed row was stored
+    [low_priority] oldest: row.counts.and_then(|counts| counts.oldest),
+    /// when the oldest waiting row was stored, apart from idle work that is not late yet
+    oldest_waiting: row.counts.and_then(|counts| counts.oldest_waiting),
+    /// when the oldest due row became due, whether or not it is leased
+    [wide_only] oldest_due: row.counts.and_then(|counts| counts.oldest_due()),
+});
 
-const DEAD_LETTER_COLUMNS: &[Field<StatusCount>] = &[
-    STATUS.with_cell(|row| row.status.name().into()),
-    Column::new("count", "dead letters")
-        .align_right()
-        .with_cell(|row| row.count.into()),
-    Column::new("oldest", "when the oldest was dead-lettered").with_cell(|row| row.oldest.into()),
-    Column::new("newest", "when the newest was dead-lettered").with_cell(|row| row.newest.into()),
-];
+const DEAD_LETTER_COLUMNS: &[Field<StatusCount>] = &fields!(|row| {
+    STATUS: row.status.name(),
+    /// dead letters
+    count,
+    /// when the oldest was dead-lettered
+    oldest,
+    /// when the newest was dead-lettered
+    newest,
+});
 
-const STREAM_COLUMNS: &[Field<DiagnosedLane>] = &[
-    Column::new("stream_id", "the stream; null if the row has none")
-        .with_cell(|row| row.lane.stream_id().into()),
-    Column::new("table", "the work table: outbox, inbox or perspective").with_cell(|row| {
-        Recorded::decode(&row.lane.position.table)
-            .short_name()
-            .into()
-    }),
-    Column::new(
-        "perspective_name",
-        "which perspective, for perspective events",
-    )
-    .with_cell(|row| perspective_name(row).into()),
-    Column::new(
-        "cause",
-        "why the head is not progressing, as in stream-diagnosis",
-    )
-    .with_cell(|row| row.cause.as_ref().map(WaitCause::name).into()),
-    Column::new(
-        "stalled",
-        "whether the head is stuck until someone intervenes",
-    )
-    .low_priority()
-    .with_cell(|row| row.cause.as_ref().map(WaitCause::is_stalled).into()),
-    Column::new("since", "when the head was stored")
-        .with_cell(|row| row.lane.position.since.into()),
-    Column::new(
-        "scheduled_for",
-        "when the head can next run; infinity if parked, null if something else holds it up",
-    )
-    .future_time()
-    .low_priority()
-    .with_cell(|row| scheduled_for(row).into()),
-    Column::new(
-        "followers",
-        "unprocessed rows behind the head; null if it blocks none",
-    )
-    .align_right()
-    .with_cell(|row| row.lane.follower_count.into()),
-    Column::new("oldest_follower_at", "when the oldest of them was stored")
-        .low_priority()
-        .with_cell(|row| row.lane.oldest_follower_at.into()),
-    Column::new("message_id", "the message at the head of the stream")
-        .low_priority()
-        .with_cell(|row| row.lane.position.head.into()),
-];
+const STREAM_COLUMNS: &[Field<DiagnosedLane>] = &fields!(|row| {
+    /// the stream; null if the row has none
+    stream_id: row.lane.stream_id(),
+    /// the work table: outbox, inbox or perspective
+    table: Recorded::decode(&row.lane.position.table).short_name(),
+    /// which perspective, for perspective events
+    perspective_name: perspective_name(row),
+    /// why the head is not progressing, as in stream-diagnosis
+    cause: row.cause.as_ref().map(WaitCause::name),
+    /// whether the head is stuck until someone intervenes
+    [low_priority] stalled: row.cause.as_ref().map(WaitCause::is_stalled),
+    /// when the head was stored
+    since: row.lane.position.since,
+    /// when the head can next run; infinity if parked, null if something else holds it up
+    [future_time, low_priority] scheduled_for: scheduled_for(row),
+    /// unprocessed rows behind the head; null if it blocks none
+    followers: row.lane.follower_count,
+    /// when the oldest of them was stored
+    [low_priority] oldest_follower_at: row.lane.oldest_follower_at,
+    /// the message at the head of the stream
+    [low_priority] message_id: row.lane.position.head,
+});
 
 pub static KIND: ReportKind<ServiceVitals> = ReportKind {
     name: "overview",
     version: 2,
     doc: "The status of one service",
-    columns: &[
-        Column::service().with_cell(|vitals| vitals.service.clone().into()),
-        Column::new(
-            "verdict",
-            "one sentence saying how many stream heads need attention and how many need no action",
-        )
-        .with_cell(|vitals| describe_verdict(vitals).into()),
-        Column::new(
-            "instances_live",
-            "instances that the service considers live",
-        )
-        .with_cell(|vitals| vitals.instance_counts().map(|(live, _)| live).into()),
-        Column::new(
-            "instances_gone",
-            "registered instances that are no longer live",
-        )
-        .with_cell(|vitals| vitals.instance_counts().map(|(_, gone)| gone).into()),
-        Column::new("last_heartbeat_at", "time of the latest instance heartbeat")
-            .with_cell(|vitals| vitals.last_heartbeat_at().into()),
-        Column::new(
-            "blocked_streams",
-            "stream heads that block later rows, counted per table and perspective; excludes rows \
-             leased by live instances",
-        )
-        .with_cell(|vitals| vitals.survey().map(|survey| survey.blocked).into()),
-        Column::new(
-            "stalled_streams",
-            "stream heads that are stuck until someone intervenes, whether or not they block other \
-             rows",
-        )
-        .with_cell(|vitals| vitals.survey().map(|survey| survey.stalled).into()),
-        Column::nested(
-            "needs",
-            "problems that need attention, most urgent first, followed by checks with no result",
-            &attention::COLUMNS,
-        )
-        .with_label("Needs attention")
-        .with_cell(|vitals| attention::to_rows(&vitals.check_results).into()),
-        Column::nested(
-            "tables",
-            "the work tables; null if they could not be read",
-            &WORK_TABLE_COLUMNS,
-        )
-        .with_cell(|vitals| work_table_rows(vitals).into()),
-        Column::nested(
-            "dead_letters",
-            "dead letters by status; null if the service doesn't keep dead letters",
-            &DEAD_LETTER_COLUMNS,
-        )
-        .with_cell(|vitals| dead_letter_rows(vitals).into()),
-        Column::nested(
-            "worst_streams",
-            "the five streams from `stream blocked` with the oldest heads",
-            &STREAM_COLUMNS,
-        )
-        .with_cell(|vitals| worst_stream_rows(vitals).into()),
-        Column::nested(
-            "on_hold",
-            "dead letters held by operators, the sagas that wait for them, and acknowledged checks",
-            &attention::POSTPONED_COLUMNS,
-        )
-        .with_cell(|vitals| {
-            NestedRows::new(
-                attention::POSTPONED_COLUMNS,
-                attention::list_postponed(vitals),
-            )
-            .into()
-        }),
-    ],
+    columns: &fields!(|vitals| {
+        Column::SERVICE: vitals.service,
+        /// one sentence saying how many stream heads need attention and how many need no action
+        verdict: describe_verdict(vitals),
+        /// instances that the service considers live
+        instances_live: vitals.instance_counts().map(|(live, _)| live),
+        /// registered instances that are no longer live
+        instances_gone: vitals.instance_counts().map(|(_, gone)| gone),
+        /// time of the latest instance heartbeat
+        last_heartbeat_at: vitals.last_heartbeat_at(),
+        /// stream heads that block later rows, counted per table and perspective; excludes rows
+        /// leased by live instances
+        blocked_streams: vitals.survey().map(|survey| survey.blocked),
+        /// stream heads that are stuck until someone intervenes, whether or not they block other
+        /// rows
+        stalled_streams: vitals.survey().map(|survey| survey.stalled),
+        /// problems that need attention, most urgent first, followed by checks with no result
+        [rows_of(&attention::COLUMNS), with_label("Needs attention")]
+        needs: attention::to_rows(&vitals.check_results),
+        /// the work tables; null if they could not be read
+        [rows_of(&WORK_TABLE_COLUMNS)] tables: work_table_rows(vitals),
+        /// dead letters by status; null if the service doesn't keep dead letters
+        [rows_of(&DEAD_LETTER_COLUMNS)] dead_letters: dead_letter_rows(vitals),
+        /// the five streams from `stream blocked` with the oldest heads
+        [rows_of(&STREAM_COLUMNS)] worst_streams: worst_stream_rows(vitals),
+        /// dead letters held by operators, the sagas that wait for them, and acknowledged checks
+        [rows_of(&attention::POSTPONED_COLUMNS)]
+        on_hold: NestedRows::new(attention::POSTPONED_COLUMNS, attention::list_postponed(vitals)),
+    }),
     id: "service",
     shape: ReportShape::Record,
     summary: SURVEY_FIELDS,

@@ -17,7 +17,7 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::time::parse_bound;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, ColumnSelection, Field, InService, NextStep, ReportKind, ReportShape, Tone,
+    Cell, ColumnSelection, Field, InService, NextStep, ReportKind, ReportShape, Tone, fields,
 };
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
@@ -277,81 +277,60 @@ pub fn status_cell(finding: &InvariantFinding) -> Cell {
     Cell::text(&finding.severity).toned(tone)
 }
 
-const TABLE: &[Field<InService<InvariantFinding>>] = &[
-    Column::titled("ID")
-        .short_ids(IdSpace::Findings)
-        .with_cell(|finding| finding.finding_id.into()),
-    Column::titled("Age")
-        .align_right()
-        .medium_priority()
-        .with_cell(|finding| Cell::Age(finding.first_seen_at)),
-    Column::titled("Status").with_cell(|finding| status_cell(finding)),
-    Column::titled("Problem").with_cell(|finding| finding.invariant.clone().into()),
-    Column::titled("Amount")
-        .align_right()
-        .medium_priority()
-        .with_cell(|finding| describe_amount(&finding.details).into()),
-    Column::titled("About")
-        .low_priority()
-        .with_cell(|finding| finding.key.clone().into()),
-];
+const TABLE: &[Field<InService<InvariantFinding>>] = &fields!(|finding| {
+    [short_ids(IdSpace::Findings)] "ID": finding.finding_id,
+    [medium_priority] "Age": Cell::Age(finding.first_seen_at),
+    "Status": status_cell(finding),
+    "Problem": finding.invariant,
+    [align_right, medium_priority] "Amount": describe_amount(&finding.details),
+    [low_priority] "About": finding.key,
+});
 
 pub static KIND: ReportKind<InService<InvariantFinding>> = ReportKind {
     name: "invariant-findings",
     version: 1,
     doc: "One finding: an invariant violation and its current state",
-    columns: &[
-        Column::new("finding_id", "finding ID").with_cell(|finding| finding.finding_id.into()),
-        Column::new("invariant", "invariant name")
-            .no_truncate()
-            .with_cell(|finding| finding.invariant.clone().into()),
-        Column::new(
-            "key",
-            "what violated the invariant: a saga, a message or the key returned by the query",
-        )
-        .no_truncate()
-        .with_cell(|finding| finding.key.clone().into()),
-        Column::new(
-            "state",
-            "open, closed (not found by the latest check) or resolved (resolved by an operator and \
-             unchanged since)",
-        )
-        .with_cell(|finding| finding.state.clone().into()),
-        Column::new("severity", "warning or critical")
-            .with_cell(|finding| finding.severity.clone().into()),
-        Column::new("first_seen_at", "when it was first seen")
-            .with_cell(|finding| finding.first_seen_at.into()),
-        Column::new("last_seen_at", "when it was last seen")
-            .with_cell(|finding| finding.last_seen_at.into()),
-        Column::new("saga_id", "the related saga")
-            .with_cell(|finding| finding.saga_id.clone().into()),
-        Column::new("occurrences", "number of checks that found it")
-            .align_right()
-            .with_cell(|finding| finding.occurrences.into()),
-        Column::new("details", "latest details returned by the query")
-            .with_cell(|finding| finding.details.clone().into()),
-        Column::new("service", "service schema")
-            .with_cell(|finding| finding.row.service.clone().into()),
-        Column::new("saga", "name of the saga").with_cell(|finding| finding.saga.clone().into()),
-        Column::new("repair", "compensate, probe-and-complete or human")
-            .with_cell(|finding| finding.repair.clone().into()),
-        Column::new("reopened", "number of times it was reopened")
-            .align_right()
-            .with_cell(|finding| finding.reopened.into()),
-        Column::new("changed_at", "when it entered its current state")
-            .with_cell(|finding| finding.changed_at.into()),
-        Column::new("checked_at", "when it was last checked")
-            .with_cell(|finding| finding.checked_at.into()),
-        Column::new(
-            "needs_approval",
-            "whether resolving it requires approval because money is at risk",
-        )
-        .with_cell(|finding| finding.needs_approval.into()),
-        Column::new("evidence", "evidence provided when it was resolved")
-            .with_cell(|finding| finding.evidence.clone().into()),
-        Column::new("operation_id", "the operation that resolved it")
-            .with_cell(|finding| finding.operation_id.into()),
-    ],
+    columns: &fields!(|finding| {
+        /// finding ID
+        finding_id,
+        /// invariant name
+        [no_truncate] invariant,
+        /// what violated the invariant: a saga, a message or the key returned by the query
+        [no_truncate] key,
+        /// open, closed (not found by the latest check) or resolved (resolved by an operator and
+        /// unchanged since)
+        state,
+        /// warning or critical
+        severity,
+        /// when it was first seen
+        first_seen_at,
+        /// when it was last seen
+        last_seen_at,
+        /// the related saga
+        saga_id,
+        /// number of checks that found it
+        occurrences,
+        /// latest details returned by the query
+        details,
+        /// service schema
+        service: finding.row.service,
+        /// name of the saga
+        saga,
+        /// compensate, probe-and-complete or human
+        repair,
+        /// number of times it was reopened
+        reopened,
+        /// when it entered its current state
+        changed_at,
+        /// when it was last checked
+        checked_at,
+        /// whether resolving it requires approval because money is at risk
+        needs_approval,
+        /// evidence provided when it was resolved
+        evidence,
+        /// the operation that resolved it
+        operation_id,
+    }),
     id: "finding_id",
     shape: ReportShape::Table(TABLE),
     summary: &[],

@@ -9,7 +9,7 @@ use crate::base::text::counted;
 use crate::domain::invariant::{Invariant, InvariantQuery, InvariantSeverity, InvariantVerdict};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Cell, Column, Field, ReportKind, ReportShape, Summary, Tone};
+use crate::output::format::{Cell, Column, Field, ReportKind, ReportShape, Summary, Tone, fields};
 use crate::session::context::Context;
 use crate::store::operator::findings::{self, LastCheck};
 use crate::store::service::health::invariants::applies;
@@ -159,89 +159,55 @@ impl InvariantRow {
     }
 }
 
-const TABLE: &[Field<InvariantRow>] = &[
-    Column::titled("Invariant")
-        .no_truncate()
-        .with_cell(|row| row.invariant.name.clone().into()),
-    Column::titled("Severity").with_cell(|row| row.invariant.severity.name().into()),
-    Column::titled("Result").with_cell(InvariantRow::standing_cell),
-    Column::titled("Findings")
-        .align_right()
-        .with_cell(|row| row.open_count().into()),
-    Column::titled("Checked").with_cell(|row| {
-        let checked_at = row.last_check.as_ref().map(|check| check.checked_at);
-        Cell::from(checked_at).toned(Tone::Muted)
-    }),
-    Column::titled("Saga")
-        .low_priority()
-        .with_cell(|row| row.invariant.saga.clone().into()),
-    Column::titled("Repair")
-        .low_priority()
-        .with_cell(|row| row.invariant.repair.label().into()),
-];
+const TABLE: &[Field<InvariantRow>] = &fields!(|row| {
+    [no_truncate] "Invariant": row.invariant.name,
+    "Severity": row.invariant.severity.name(),
+    "Result": InvariantRow::standing_cell(row),
+    "Findings": row.open_count(),
+    "Checked": checked_at_cell(row),
+    [low_priority] "Saga": row.invariant.saga,
+    [low_priority] "Repair": row.invariant.repair.label(),
+});
+
+fn checked_at_cell(row: &InvariantRow) -> Cell {
+    let checked_at = row.last_check.as_ref().map(|check| check.checked_at);
+    Cell::from(checked_at).toned(Tone::Muted)
+}
 
 pub static KIND: ReportKind<InvariantRow> = ReportKind {
     name: "invariants",
     version: 1,
     doc: "One invariant with the result of its last check",
-    columns: &[
-        Column::service().with_cell(|row| row.service.clone().into()),
-        Column::new("invariant", "the name of the invariant")
-            .no_truncate()
-            .with_cell(|row| row.invariant.name.clone().into()),
-        Column::new("origin", "configuration or built-in")
-            .with_cell(|row| row.invariant.origin().into()),
-        Column::new("severity", "warning or critical")
-            .with_cell(|row| row.invariant.severity.name().into()),
-        Column::new("repair", "compensate, probe-and-complete or human")
-            .no_truncate()
-            .with_cell(|row| row.invariant.repair.name().into()),
-        Column::new("saga", "the related saga").with_cell(|row| row.invariant.saga.clone().into()),
-        Column::new(
-            "verdict",
-            "result of the last recorded check: holds, violated or unknown; otherwise \
-             never-checked, or not-applicable if this schema lacks the feature being checked",
-        )
-        .with_cell(|row| row.verdict().into()),
-        Column::new("open", "number of open findings")
-            .align_right()
-            .with_cell(|row| {
-                row.last_check
-                    .as_ref()
-                    .map(|last_check| last_check.open)
-                    .into()
-            }),
-        Column::new("checked_at", "when it was last checked").with_cell(|row| {
-            row.last_check
-                .as_ref()
-                .map(|last_check| last_check.checked_at)
-                .into()
-        }),
-        Column::new("held_at", "when it last passed a check").with_cell(|row| {
-            row.last_check
-                .as_ref()
-                .and_then(|last_check| last_check.held_at)
-                .into()
-        }),
-        Column::new("violations", "number of violations in the last check")
-            .align_right()
-            .with_cell(|row| {
-                row.last_check
-                    .as_ref()
-                    .map(|last_check| last_check.violations)
-                    .into()
-            }),
-        Column::new("error", "why the check had no result").with_cell(|row| {
-            row.last_check
-                .as_ref()
-                .and_then(|last_check| last_check.error.clone())
-                .into()
-        }),
-        Column::new("timeout", "query timeout, if the invariant sets its own")
-            .with_cell(|row| row.invariant.timeout.into()),
-        Column::new("rule", "description of the rule, or the configured query")
-            .with_cell(|row| row.rule().into()),
-    ],
+    columns: &fields!(|row| {
+        Column::SERVICE: row.service,
+        /// the name of the invariant
+        [no_truncate] invariant: row.invariant.name,
+        /// configuration or built-in
+        origin: row.invariant.origin(),
+        /// warning or critical
+        severity: row.invariant.severity.name(),
+        /// compensate, probe-and-complete or human
+        [no_truncate] repair: row.invariant.repair.name(),
+        /// the related saga
+        saga: row.invariant.saga,
+        /// result of the last recorded check: holds, violated or unknown; otherwise never-checked,
+        /// or not-applicable if this schema lacks the feature being checked
+        verdict: row.verdict(),
+        /// number of open findings
+        open: row.last_check.as_ref().map(|last_check| last_check.open),
+        /// when it was last checked
+        checked_at: row.last_check.as_ref().map(|last_check| last_check.checked_at),
+        /// when it last passed a check
+        held_at: row.last_check.as_ref().and_then(|last_check| last_check.held_at),
+        /// number of violations in the last check
+        violations: row.last_check.as_ref().map(|last_check| last_check.violations),
+        /// why the check had no result
+        error: row.last_check.as_ref().and_then(|last_check| last_check.error.clone()),
+        /// query timeout, if the invariant sets its own
+        timeout: row.invariant.timeout,
+        /// description of the rule, or the configured query
+        rule: row.rule(),
+    }),
     id: "invariant",
     shape: ReportShape::Table(TABLE),
     summary: &[],

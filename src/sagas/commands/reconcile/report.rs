@@ -18,7 +18,7 @@ use crate::domain::saga::repair::{
 use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Column, NextStep, ReportKind, ReportShape, Summary};
+use crate::output::format::{NextStep, ReportKind, ReportShape, Summary, fields};
 use crate::sagas::probe::Prober;
 use crate::session::context::Context;
 
@@ -380,85 +380,43 @@ pub static KIND: ReportKind<SagaCase> = ReportKind {
     name: "reconciliation",
     version: 1,
     doc: "One saga with a problem, and the proposed repair",
-    columns: &[
-        Column::new("saga_id", "saga id")
-            .no_truncate()
-            .with_cell(|case| case.saga_id.clone().into()),
-        Column::new(
-            "state",
-            "its state, as named by the service; null if the saga was not found",
-        )
-        .with_cell(|case| state(case).into()),
-        Column::new(
-            "repair",
-            "the proposed action: compensate, complete, record (the service's own compensation is \
-             overdue, which is only reported), wait (a participant is not responding, a repair is \
-             running, or the saga is not quiet yet) or human (needs a manual decision)",
-        )
-        .with_cell(|case| proposal_name(case).into()),
-        Column::new(
-            "result",
-            "done, skipped, failed or pending (not confirmed yet); null if nothing was attempted",
-        )
-        .with_cell(|case| repair_result(case).into()),
-        Column::new("amount", "money at risk, as an exact decimal string")
-            .align_right()
-            .with_cell(|case| amount(case).into()),
-        Column::new("currency", "the currency of the amount")
-            .with_cell(|case| currency(case).into()),
-        Column::new("wrong", "what is wrong with it")
-            .wide_only()
-            .with_cell(|case| case.problem_descriptions().into()),
-        Column::new(
-            "probes",
-            "each participant's answer: durable, not-durable, repeated or unknown",
-        )
-        .wide_only()
-        .with_cell(|case| answer_names(case).into()),
-        Column::new(
-            "repair_state",
-            "status of the repair: started, made, unknown, refused, done, compensation-failed or \
-             failed",
-        )
-        .wide_only()
-        .with_cell(|case| repair_state(case).into()),
-        Column::new("invariant", "the invariant that the repair is for")
-            .wide_only()
-            .with_cell(|case| {
-                case.deciding_problem()
-                    .map(|problem| problem.invariant.clone())
-                    .into()
-            }),
-        Column::new("standing", "its standing, as in `saga list`")
-            .wide_only()
-            .with_cell(|case| case.status.map(|standing| standing.name()).into()),
-        Column::new("overdue_since", "when it became overdue")
-            .wide_only()
-            .with_cell(|case| case.overdue_since.into()),
-        Column::new("operation_id", "the repair's operation in the audit log")
-            .wide_only()
-            .with_cell(|case| repair_operation(case).into()),
-        Column::new(
-            "message",
-            "the problem, the probe answers and why no repair was made, or the result of the \
-             repair",
-        )
-        .no_truncate()
-        .with_cell(|case| describe_case(case).into()),
-        Column::new(
-            "captured",
-            "the sum that the probes reported before any repair, as an exact decimal string",
-        )
-        .wide_only()
-        .align_right()
-        .with_cell(|case| captured(case).into()),
-        Column::new(
-            "waits_for",
-            "the unfinished message or dead letter that it waits for",
-        )
-        .wide_only()
-        .with_cell(|case| case.need.as_deref().and_then(SagaNeed::message_id).into()),
-    ],
+    columns: &fields!(|case| {
+        /// saga id
+        [no_truncate] saga_id,
+        /// its state, as named by the service; null if the saga was not found
+        state: state(case),
+        /// the proposed action: compensate, complete, record (the service's own compensation is
+        /// overdue, which is only reported), wait (a participant is not responding, a repair is
+        /// running, or the saga is not quiet yet) or human (needs a manual decision)
+        repair: proposal_name(case),
+        /// done, skipped, failed or pending (not confirmed yet); null if nothing was attempted
+        result: repair_result(case),
+        /// money at risk, as an exact decimal string
+        [align_right] amount: amount(case),
+        /// the currency of the amount
+        currency: currency(case),
+        /// what is wrong with it
+        [wide_only] wrong: case.problem_descriptions(),
+        /// each participant's answer: durable, not-durable, repeated or unknown
+        [wide_only] probes: answer_names(case),
+        /// status of the repair: started, made, unknown, refused, done, compensation-failed or
+        /// failed
+        [wide_only] repair_state: repair_state(case),
+        /// the invariant that the repair is for
+        [wide_only] invariant: case.deciding_problem().map(|problem| problem.invariant.clone()),
+        /// its standing, as in `saga list`
+        [wide_only] standing: case.status.map(|standing| standing.name()),
+        /// when it became overdue
+        [wide_only] overdue_since,
+        /// the repair's operation in the audit log
+        [wide_only] operation_id: repair_operation(case),
+        /// the problem, the probe answers and why no repair was made, or the result of the repair
+        [no_truncate] message: describe_case(case),
+        /// the sum that the probes reported before any repair, as an exact decimal string
+        [wide_only, align_right] captured: captured(case),
+        /// the unfinished message or dead letter that it waits for
+        [wide_only] waits_for: case.need.as_deref().and_then(SagaNeed::message_id),
+    }),
     id: "saga_id",
     shape: ReportShape::List,
     summary: &[

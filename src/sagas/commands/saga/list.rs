@@ -15,7 +15,7 @@ use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{ExitStatus, Result};
 use crate::flags::time::parse_bound;
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Cell, Column, Field, ReportKind, ReportShape, Summary, Tone};
+use crate::output::format::{Cell, Field, ReportKind, ReportShape, Summary, Tone, fields};
 use crate::reporting::listing::PageArgs;
 use crate::session::context::Context;
 
@@ -163,74 +163,51 @@ fn describe_totals(counts: &BTreeMap<SagaStatus, u64>) -> String {
     format!("{total}: {}.", parts.join(", "))
 }
 
-const TABLE: &[Field<SagaRow<()>>] = &[
-    ID.with_cell(|row| id_cell(&row.saga)),
-    Column::titled("Age")
-        .align_right()
-        .medium_priority()
-        .with_cell(|row| row.saga.started_at.map(Cell::Age).into()),
-    Column::titled("Saga")
-        .medium_priority()
-        .with_cell(|row| row.kind.clone().into()),
-    Column::titled("State").with_cell(|row| {
-        let state = row.saga.state.as_deref().unwrap_or(row.status.label());
-        Cell::text(state).toned(status_tone(row.status))
-    }),
-    AMOUNT.with_cell(|row| row.saga.money().into()),
-    Column::titled("Updated")
-        .low_priority()
-        .with_cell(|row| Cell::from(row.saga.updated_at).toned(Tone::Muted)),
-    Column::titled("Deadline")
-        .future_time()
-        .low_priority()
-        .with_cell(|row| row.saga.deadline.into()),
-    Column::titled("Progress")
-        .low_priority()
-        .with_cell(|row| row.saga.progress.clone().into()),
-];
+const TABLE: &[Field<SagaRow<()>>] = &fields!(|row| {
+    ID: id_cell(&row.saga),
+    [medium_priority] "Age": row.saga.started_at.map(Cell::Age),
+    [medium_priority] "Saga": row.kind,
+    "State": state_cell(row),
+    AMOUNT: row.saga.money(),
+    [low_priority] "Updated": Cell::from(row.saga.updated_at).toned(Tone::Muted),
+    [future_time, low_priority] "Deadline": row.saga.deadline,
+    [low_priority] "Progress": row.saga.progress,
+});
+
+fn state_cell(row: &SagaRow<()>) -> Cell {
+    let state = row.saga.state.as_deref().unwrap_or(row.status.label());
+    Cell::text(state).toned(status_tone(row.status))
+}
 
 /// The columns that `saga list` and `saga show` share.
 pub(super) const fn common_columns<T>() -> [Field<SagaRow<T>>; 12] {
-    [
-        Column::new(
-            "saga",
-            "saga name: NAME in [saga.NAME], or a library saga's SagaName",
-        )
-        .with_cell(|row| row.kind.clone().into()),
-        Column::new("saga_id", "saga id")
-            .no_truncate()
-            .with_cell(|row| row.saga.saga_id.clone().into()),
-        Column::new("state", "its state, as named by the service")
-            .with_cell(|row| row.saga.state.clone().into()),
-        Column::new(
-            "standing",
-            "derived from the state by the configuration: running, compensating, \
-             compensation-failed, succeeded, failed, ended (outcome unknown) or unknown",
-        )
-        .with_label("Status")
-        .with_cell(|row| row.status.name().into()),
-        Column::new("progress", "its progress, as returned by the query")
-            .with_cell(|row| row.saga.progress.clone().into()),
-        Column::new("started_at", "when it started").with_cell(|row| row.saga.started_at.into()),
-        Column::new("updated_at", "when it last changed")
-            .with_cell(|row| row.saga.updated_at.into()),
-        Column::new("deadline", "when it must finish")
-            .future_time()
-            .with_cell(|row| row.saga.deadline.into()),
-        Column::new(
-            "amount",
-            "money at risk until it ends, as an exact decimal string",
-        )
-        .align_right()
-        .with_cell(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
-        Column::new("currency", "the currency of the amount")
-            .with_cell(|row| row.saga.currency.clone().into()),
-        Column::new("version", "the version that the next update must match")
-            .wide_only()
-            .with_cell(|row| row.saga.version.clone().into()),
-        Column::new("odd", "values in its row that could not be read")
-            .with_cell(|row| unreadable_values_cell(&row.saga)),
-    ]
+    fields!(|row| {
+        /// saga name: NAME in [saga.NAME], or a library saga's SagaName
+        saga: row.kind,
+        /// saga id
+        [no_truncate] saga_id: row.saga.saga_id,
+        /// its state, as named by the service
+        state: row.saga.state,
+        /// derived from the state by the configuration: running, compensating, compensation-failed,
+        /// succeeded, failed, ended (outcome unknown) or unknown
+        [with_label("Status")] standing: row.status.name(),
+        /// its progress, as returned by the query
+        progress: row.saga.progress,
+        /// when it started
+        started_at: row.saga.started_at,
+        /// when it last changed
+        updated_at: row.saga.updated_at,
+        /// when it must finish
+        [future_time] deadline: row.saga.deadline,
+        /// money at risk until it ends, as an exact decimal string
+        [align_right] amount: row.saga.amount.map(|amount| amount.to_string()),
+        /// the currency of the amount
+        currency: row.saga.currency,
+        /// the version that the next update must match
+        [wide_only] version: row.saga.version,
+        /// values in its row that could not be read
+        odd: unreadable_values_cell(&row.saga),
+    })
 }
 
 pub static KIND: ReportKind<SagaRow<()>> = ReportKind {

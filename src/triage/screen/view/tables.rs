@@ -11,7 +11,9 @@ use crate::domain::judgement::ErrorCause;
 use crate::domain::operation::OperationState;
 use crate::domain::work_row::WorkState;
 use crate::monitoring::commands::overview;
-use crate::output::format::{Cell, Column, Field, Layout, Mark, NestedRows, Tone, short_type};
+use crate::output::format::{
+    Cell, Column, Field, Layout, Mark, NestedRows, Tone, field, fields, short_type,
+};
 use crate::reporting::columns::{self, ERROR, MESSAGE};
 use crate::sagas::commands::finding;
 use crate::sagas::commands::invariant::details::describe_amount;
@@ -56,23 +58,17 @@ pub fn of_items(
 }
 
 const ID: Column = Column::titled("ID").low_priority();
-const AGE: Column = Column::titled("Age").align_right();
+const AGE: Column = Column::titled("Age");
 
 /// From this width on, a group's tenant leaves its error enough room.
 const WIDE_TABLE: usize = 110;
 
-const COUNT: Field<GroupRow> = Column::titled("Count")
-    .align_right()
-    .with_cell(|row| row.count.into());
-const CAUSE: Field<GroupRow> = Column::titled("Cause").with_cell(|row| row.cause.clone());
-const LAST: Field<GroupRow> = Column::titled("Last")
-    .align_right()
-    .with_cell(|row| Cell::Age(row.newest));
-const TYPES: Field<GroupRow> = MESSAGE.low_priority().with_cell(|row| row.types.clone());
-const TENANTS: Field<GroupRow> = Column::titled("Tenant")
-    .low_priority()
-    .with_cell(|row| row.tenants.clone());
-const GROUP_ERROR: Field<GroupRow> = ERROR.with_cell(|row| row.error.clone());
+const COUNT: Field<GroupRow> = field!(|row| "Count": row.count);
+const CAUSE: Field<GroupRow> = field!(|row| "Cause": row.cause);
+const LAST: Field<GroupRow> = field!(|row| "Last": Cell::Age(row.newest));
+const TYPES: Field<GroupRow> = field!(|row| [low_priority] MESSAGE: row.types);
+const TENANTS: Field<GroupRow> = field!(|row| [low_priority] "Tenant": row.tenants);
+const GROUP_ERROR: Field<GroupRow> = field!(|row| ERROR: row.error);
 
 const GROUPS: &[Field<GroupRow>] = &[COUNT, CAUSE, LAST, TYPES, GROUP_ERROR];
 const WIDE_GROUPS: &[Field<GroupRow>] = &[COUNT, CAUSE, LAST, TYPES, TENANTS, GROUP_ERROR];
@@ -132,63 +128,43 @@ fn error_cell(error: Option<&str>) -> Cell {
     }
 }
 
-const MESSAGE_ID: Field<Item> = ID.with_cell(|item| item.uuid().map(|(_, id)| id).into());
-const MESSAGE_NAME: Field<Item> = MESSAGE.with_cell(|item| item.message_name().into());
-const QUEUE: Field<Item> = Column::titled("Queue")
-    .low_priority()
-    .with_cell(|item| match item {
+const MESSAGE_ID: Field<Item> = field!(|item| ID: item.uuid().map(|(_, id)| id));
+const MESSAGE_NAME: Field<Item> = field!(|item| MESSAGE: item.message_name());
+const QUEUE: Field<Item> = field!(|item| [low_priority] "Queue": queue_cell(item));
+
+fn queue_cell(item: &Item) -> Cell {
+    match item {
         Item::Message(message) => message.row.table.queue_name().into(),
         _ => "dead letter".into(),
-    });
+    }
+}
 
-const FAILING_MESSAGES: &[Field<Item>] = &[
+const FAILING_MESSAGES: &[Field<Item>] = &fields!(|item| {
     MESSAGE_ID,
     QUEUE,
     MESSAGE_NAME,
-    Column::titled("Attempts")
-        .align_right()
-        .medium_priority()
-        .with_cell(|item| item.as_message().map(|message| message.row.tries()).into()),
-    Column::titled("Status")
-        .low_priority()
-        .with_cell(status_cell),
-    ERROR.with_cell(|item| error_cell(item.error())),
-];
+    [medium_priority] "Attempts": item.as_message().map(|message| message.row.tries()),
+    [low_priority] "Status": status_cell(item),
+    ERROR: error_cell(item.error()),
+});
 
-const WAITING_MESSAGES: &[Field<Item>] = &[
+const WAITING_MESSAGES: &[Field<Item>] = &fields!(|item| {
     MESSAGE_ID,
     QUEUE,
     MESSAGE_NAME,
-    Column::titled("Blocks")
-        .align_right()
-        .medium_priority()
-        .with_cell(|item| {
-            item.as_message()
-                .and_then(|message| message.followers)
-                .into()
-        }),
-    AGE.medium_priority().with_cell(age_cell),
-    Column::titled("Status").with_cell(status_cell),
-    ERROR
-        .low_priority()
-        .with_cell(|item| item.error().map(brief_headline).into()),
-];
+    [medium_priority] "Blocks": item.as_message().and_then(|message| message.followers),
+    [medium_priority] AGE: age_cell(item),
+    "Status": status_cell(item),
+    [low_priority] ERROR: item.error().map(brief_headline),
+});
 
-const GROUP_MEMBERS: &[Field<Item>] = &[
+const GROUP_MEMBERS: &[Field<Item>] = &fields!(|item| {
     MESSAGE_ID,
-    AGE.with_cell(age_cell),
+    AGE: age_cell(item),
     MESSAGE_NAME,
-    Column::titled("Tenant")
-        .medium_priority()
-        .with_cell(|item| {
-            item.as_dead_letter()
-                .and_then(|listed| listed.tenant.as_deref())
-                .into()
-        }),
-    ERROR
-        .low_priority()
-        .with_cell(|item| error_cell(item.error())),
-];
+    [medium_priority] "Tenant": item.as_dead_letter().and_then(|listed| listed.tenant.as_deref()),
+    [low_priority] ERROR: error_cell(item.error()),
+});
 
 fn age_cell(item: &Item) -> Cell {
     match item {
@@ -206,80 +182,53 @@ fn status_cell(item: &Item) -> Cell {
     }
 }
 
-const SAGAS: &[Field<ListedSaga>] = &[
-    ID.with_cell(|saga| id_cell(&saga.stuck.saga)),
-    Column::titled("Saga")
-        .medium_priority()
-        .with_cell(|saga| saga.stuck.kind.clone().into()),
-    AMOUNT.with_cell(|saga| saga.stuck.saga.money().into()),
-    Column::titled("Stuck")
-        .align_right()
-        .with_cell(|saga| saga.stuck.judgement.stuck_since().map(Cell::Age).into()),
-    Column::titled("Needs").with_cell(|saga| need_cell(&saga.stuck)),
-];
+const SAGAS: &[Field<ListedSaga>] = &fields!(|saga| {
+    ID: id_cell(&saga.stuck.saga),
+    [medium_priority] "Saga": saga.stuck.kind,
+    AMOUNT: saga.stuck.saga.money(),
+    "Stuck": saga.stuck.judgement.stuck_since().map(Cell::Age),
+    "Needs": need_cell(&saga.stuck),
+});
 
-const FINDINGS: &[Field<InvariantFinding>] = &[
-    ID.with_cell(|finding| finding.finding_id.into()),
-    AGE.low_priority()
-        .with_cell(|finding| Cell::Age(finding.first_seen_at)),
-    Column::titled("Status").with_cell(finding::list::status_cell),
-    Column::titled("Problem")
-        .strip_namespace()
-        .with_cell(|finding| finding.invariant.clone().into()),
-    AMOUNT
-        .medium_priority()
-        .with_cell(|finding| describe_amount(&finding.details).into()),
-    Column::titled("About")
-        .low_priority()
-        .with_cell(|finding| finding.key.clone().into()),
-];
+const FINDINGS: &[Field<InvariantFinding>] = &fields!(|finding| {
+    ID: finding.finding_id,
+    [low_priority] AGE: Cell::Age(finding.first_seen_at),
+    "Status": finding::list::status_cell(finding),
+    [strip_namespace] "Problem": finding.invariant,
+    [medium_priority] AMOUNT: describe_amount(&finding.details),
+    [low_priority] "About": finding.key,
+});
 
-const OPERATIONS: &[Field<OpenOperation>] = &[
-    ID.with_cell(|operation| operation.operation_id.into()),
-    AGE.medium_priority()
-        .with_cell(|operation| Cell::Age(operation.started_at)),
-    Column::titled("Change")
-        .with_cell(|operation| format!("{} {}", operation.action, operation.matched).into()),
-    Column::titled("Left")
-        .align_right()
-        .low_priority()
-        .with_cell(|operation| operation.pending.into()),
-    Column::titled("Status").with_cell(|operation| match &operation.state {
+const OPERATIONS: &[Field<OpenOperation>] = &fields!(|operation| {
+    ID: operation.operation_id,
+    [medium_priority] AGE: Cell::Age(operation.started_at),
+    "Change": format!("{} {}", operation.action, operation.matched),
+    [low_priority] "Left": operation.pending,
+    "Status": operation_status_cell(operation),
+    [medium_priority] "Who": operation.actor,
+});
+
+fn operation_status_cell(operation: &OpenOperation) -> Cell {
+    match &operation.state {
         // An operation stays in this state when it is stopped.
         OperationState::Running => "unfinished".into(),
         state => state.name().replace('-', " ").into(),
-    }),
-    Column::titled("Who")
-        .medium_priority()
-        .with_cell(|operation| operation.actor.clone().into()),
-];
+    }
+}
 
-const CHANGES: &[Field<ChangeSummary>] = &[
-    Column::titled("Result").with_cell(|change| change.sentence.clone().into()),
-    AGE.with_cell(|change| Cell::Age(change.at)),
-];
+const CHANGES: &[Field<ChangeSummary>] = &fields!(|change| {
+    "Result": change.sentence,
+    AGE: Cell::Age(change.at),
+});
 
-pub const QUEUES: &[Field<QueueFigures>] = &[
-    Column::titled("Queue").with_cell(|queue| overview::table_label(queue.table).into()),
-    Column::titled("Waiting")
-        .align_right()
-        .with_cell(|queue| count_cell(queue, WorkState::Waiting)),
-    Column::titled("Running")
-        .align_right()
-        .low_priority()
-        .with_cell(|queue| count_cell(queue, WorkState::Leased)),
-    Column::titled("Retrying")
-        .align_right()
-        .low_priority()
-        .with_cell(|queue| count_cell(queue, WorkState::Retrying)),
-    Column::titled("Parked")
-        .align_right()
-        .low_priority()
-        .with_cell(|queue| count_cell(queue, WorkState::Parked)),
-    Column::titled("Oldest")
-        .align_right()
-        .with_cell(|queue| queue.counts.oldest_due().map(Cell::Age).into()),
-];
+pub const QUEUES: &[Field<QueueFigures>] = &fields!(|queue| {
+    "Queue": overview::table_label(queue.table),
+    [align_right] "Waiting": count_cell(queue, WorkState::Waiting),
+    [align_right, low_priority] "Running": count_cell(queue, WorkState::Leased),
+    [align_right, low_priority] "Retrying": count_cell(queue, WorkState::Retrying),
+    [align_right, low_priority] "Parked": count_cell(queue, WorkState::Parked),
+    "Oldest": queue.counts.oldest_due().map(Cell::Age),
+});
 
 fn count_cell(queue: &QueueFigures, state: WorkState) -> Cell {
     let at_least = if queue.is_partial { "+" } else { "" };

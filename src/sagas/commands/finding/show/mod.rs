@@ -19,9 +19,8 @@ use crate::domain::saga::need::SagaNeed;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{lookup_status, parse_id_argument};
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::Screen;
 use crate::output::format::{
-    Column, Field, NestedRows, NextStep, ReportKind, ReportShape, Summary,
+    Field, NestedRows, NextStep, ReportKind, ReportShape, Screen, Summary, fields,
 };
 use crate::reporting::answer::interleave_steps;
 use crate::sagas::commands::saga::sources::SagaWithDefinition;
@@ -301,80 +300,71 @@ fn reports_failed_compensation(finding: &InvariantFinding, sagas: &[SagaDefiniti
             .any(|state| finding.details["state"] == *state)
 }
 
-const HISTORY_COLUMNS: &[Field<FindingChange>] = &[
-    Column::new("at", "when a check or an operator changed it")
-        .with_cell(|change| change.at.into()),
-    Column::new("change", "opened, reopened, closed or resolved")
-        .with_cell(|change| change.change.clone().into()),
-    Column::new("actor", "who resolved it").with_cell(|change| change.actor.clone().into()),
-    Column::new("reason", "reason for the change").with_cell(|change| change.reason.clone().into()),
-    Column::new("operation_id", "the operation that resolved it")
-        .low_priority()
-        .with_cell(|change| change.operation_id.into()),
-    Column::new("details", "details returned by the query at that time")
-        .no_truncate()
-        .with_cell(|change| change.details.clone().into()),
-];
+const HISTORY_COLUMNS: &[Field<FindingChange>] = &fields!(|change| {
+    /// when a check or an operator changed it
+    at,
+    /// opened, reopened, closed or resolved
+    change,
+    /// who resolved it
+    actor,
+    /// reason for the change
+    reason,
+    /// the operation that resolved it
+    [low_priority] operation_id,
+    /// details returned by the query at that time
+    [no_truncate] details,
+});
 
 pub static KIND: ReportKind<FindingWithHistory> = ReportKind {
     name: "invariant-finding",
     version: 1,
     doc: "One finding in full",
-    columns: &[
-        Column::new("finding_id", "finding ID").with_cell(|row| row.finding.finding_id.into()),
-        Column::new("service", "service schema")
-            .with_cell(|row| row.finding.service.clone().into()),
-        Column::new("invariant", "invariant name")
-            .with_cell(|row| row.finding.invariant.clone().into()),
-        Column::new("key", "what violated the invariant")
-            .with_cell(|row| row.finding.key.clone().into()),
-        Column::new("saga", "name of the saga").with_cell(|row| row.finding.saga.clone().into()),
-        Column::new("saga_id", "the related saga")
-            .with_cell(|row| row.finding.saga_id.clone().into()),
-        Column::new("state", "open, closed or resolved")
-            .with_cell(|row| row.finding.state.clone().into()),
-        Column::new("changed_at", "when it entered its current state")
-            .with_cell(|row| row.finding.changed_at.into()),
-        Column::new("severity", "warning or critical")
-            .with_cell(|row| row.finding.severity.clone().into()),
-        Column::new("repair", "compensate, probe-and-complete or human")
-            .with_cell(|row| row.finding.repair.clone().into()),
-        Column::new(
-            "needs_approval",
-            "whether resolving it requires approval because money is at risk",
-        )
-        .with_cell(|row| row.finding.needs_approval.into()),
-        Column::new("first_seen_at", "when it was first seen")
-            .with_cell(|row| row.finding.first_seen_at.into()),
-        Column::new("last_seen_at", "when it was last seen")
-            .with_cell(|row| row.finding.last_seen_at.into()),
-        Column::new("checked_at", "when it was last checked")
-            .with_cell(|row| row.finding.checked_at.into()),
-        Column::new("occurrences", "number of checks that found it")
-            .with_cell(|row| row.finding.occurrences.into()),
-        Column::new("reopened", "number of times it was reopened")
-            .with_cell(|row| row.finding.reopened.into()),
-        Column::new("evidence", "evidence provided when it was resolved")
-            .with_cell(|row| row.finding.evidence.clone().into()),
-        Column::new("operation_id", "the operation that resolved it")
-            .with_cell(|row| row.finding.operation_id.into()),
-        Column::new(
-            "next",
-            "suggested fix for an open finding, unless it no longer applies",
-        )
-        .leading()
-        .with_label("Remedy")
-        .with_cell(|row| row.remedy.as_ref().map(ToString::to_string).into()),
-        Column::new("details", "latest details returned by the query")
-            .with_cell(|row| row.finding.details.clone().into()),
-        Column::nested("history", "state changes, oldest first", &HISTORY_COLUMNS)
-            .with_cell(|row| NestedRows::new(HISTORY_COLUMNS, &row.history).into()),
-        Column::new(
-            "still_applies",
-            "whether an open finding's violation exists right now; null if unknown",
-        )
-        .with_cell(|row| row.recheck.still_applies().into()),
-    ],
+    columns: &fields!(|row| {
+        /// finding ID
+        finding_id: row.finding.finding_id,
+        /// service schema
+        service: row.finding.service,
+        /// invariant name
+        invariant: row.finding.invariant,
+        /// what violated the invariant
+        key: row.finding.key,
+        /// name of the saga
+        saga: row.finding.saga,
+        /// the related saga
+        saga_id: row.finding.saga_id,
+        /// open, closed or resolved
+        state: row.finding.state,
+        /// when it entered its current state
+        changed_at: row.finding.changed_at,
+        /// warning or critical
+        severity: row.finding.severity,
+        /// compensate, probe-and-complete or human
+        repair: row.finding.repair,
+        /// whether resolving it requires approval because money is at risk
+        needs_approval: row.finding.needs_approval,
+        /// when it was first seen
+        first_seen_at: row.finding.first_seen_at,
+        /// when it was last seen
+        last_seen_at: row.finding.last_seen_at,
+        /// when it was last checked
+        checked_at: row.finding.checked_at,
+        /// number of checks that found it
+        occurrences: row.finding.occurrences,
+        /// number of times it was reopened
+        reopened: row.finding.reopened,
+        /// evidence provided when it was resolved
+        evidence: row.finding.evidence,
+        /// the operation that resolved it
+        operation_id: row.finding.operation_id,
+        /// suggested fix for an open finding, unless it no longer applies
+        [leading, with_label("Remedy")] next: row.remedy.as_ref().map(ToString::to_string),
+        /// latest details returned by the query
+        details: row.finding.details,
+        /// state changes, oldest first
+        [rows_of(&HISTORY_COLUMNS)] history: NestedRows::new(HISTORY_COLUMNS, &row.history),
+        /// whether an open finding's violation exists right now; null if unknown
+        still_applies: row.recheck.still_applies(),
+    }),
     id: "finding_id",
     shape: ReportShape::Record,
     summary: &[],

@@ -20,7 +20,7 @@ use crate::domain::invariant::{
 use crate::domain::runbook::StepNews;
 use crate::error::{Error, ExitStatus, Result};
 use crate::jobs::report_news;
-use crate::output::format::{Cell, Column, ReportKind, ReportShape, Summary};
+use crate::output::format::{Cell, Column, ReportKind, ReportShape, Summary, fields};
 use crate::sagas::findings::FindingScope;
 use crate::session::context::Context;
 use crate::session::single_run::SingleRunArgs;
@@ -531,79 +531,42 @@ pub static KIND: ReportKind<InvariantResult> = ReportKind {
     name: "invariant-checks",
     version: 1,
     doc: "The result of checking one invariant",
-    columns: &[
-        Column::service().with_cell(|check| check.service.clone().into()),
-        Column::new("invariant", "invariant name")
-            .with_cell(|check| check.invariant.name.clone().into()),
-        Column::new(
-            "verdict",
-            "holds, violated, unknown (the query did not finish) or not-applicable (this schema \
-             lacks the feature being checked)",
-        )
-        .with_cell(|check| check.verdict.name().into()),
-        Column::new("severity", "warning or critical")
-            .with_cell(|check| check.invariant.severity.name().into()),
-        Column::new("violations", "number of violations; null if unknown")
-            .align_right()
-            .with_cell(|check| check.violation_count()),
-        Column::new(
-            "opened",
-            "number of new findings; null if nothing was recorded",
-        )
-        .align_right()
-        .with_cell(|check| check.count_changes("opened")),
-        Column::new(
-            "reopened",
-            "number of closed or resolved findings that recurred or changed",
-        )
-        .align_right()
-        .with_cell(|check| check.count_changes("reopened")),
-        Column::new("closed", "number of findings that no longer occur")
-            .align_right()
-            .with_cell(|check| check.count_changes("closed")),
-        Column::new(
-            "resolved",
-            "number of violations resolved by an operator and unchanged since",
-        )
-        .align_right()
-        .wide_only()
-        .with_cell(|check| check.count_findings(is_resolved)),
-        Column::new("repair", "compensate, probe-and-complete or human")
-            .wide_only()
-            .with_cell(|check| check.invariant.repair.name().into()),
-        Column::new("saga", "the related saga")
-            .wide_only()
-            .with_cell(|check| check.invariant.saga.clone().into()),
-        Column::new(
-            "complete",
-            "whether all violations were read; findings are only closed after a complete check",
-        )
-        .wide_only()
-        .with_cell(|check| {
-            check
-                .outcome
-                .as_ref()
-                .map(|outcome| outcome.is_complete)
-                .into()
-        }),
-        Column::new("elapsed", "query duration")
-            .wide_only()
-            .with_cell(|check| check.elapsed.into()),
-        Column::new("checked_at", "when it was checked, by the server's clock")
-            .wide_only()
-            .with_cell(|check| check.checked_at().into()),
-        Column::new("error", "why the check has no result")
-            .wide_only()
-            .with_cell(|check| check.error.as_ref().map(Error::message_with_causes).into()),
-        Column::new("keys", "keys of all violations")
-            .wide_only()
-            .with_cell(|check| Cell::List(check.keys())),
-        Column::new(
-            "notes",
-            "the first few violations with suggested fixes, or why the check has no result",
-        )
-        .with_cell(|check| check.notes().into()),
-    ],
+    columns: &fields!(|check| {
+        Column::SERVICE: check.service,
+        /// invariant name
+        invariant: check.invariant.name,
+        /// holds, violated, unknown (the query did not finish) or not-applicable (this schema lacks
+        /// the feature being checked)
+        verdict: check.verdict.name(),
+        /// warning or critical
+        severity: check.invariant.severity.name(),
+        /// number of violations; null if unknown
+        violations: check.violation_count(),
+        /// number of new findings; null if nothing was recorded
+        opened: check.count_changes("opened"),
+        /// number of closed or resolved findings that recurred or changed
+        reopened: check.count_changes("reopened"),
+        /// number of findings that no longer occur
+        closed: check.count_changes("closed"),
+        /// number of violations resolved by an operator and unchanged since
+        [wide_only] resolved: check.count_findings(is_resolved),
+        /// compensate, probe-and-complete or human
+        [wide_only] repair: check.invariant.repair.name(),
+        /// the related saga
+        [wide_only] saga: check.invariant.saga,
+        /// whether all violations were read; findings are only closed after a complete check
+        [wide_only] complete: check.outcome.as_ref().map(|outcome| outcome.is_complete),
+        /// query duration
+        [wide_only] elapsed,
+        /// when it was checked, by the server's clock
+        [wide_only] checked_at: check.checked_at(),
+        /// why the check has no result
+        [wide_only] error: check.error.as_ref().map(Error::message_with_causes),
+        /// keys of all violations
+        [wide_only] keys: Cell::List(check.keys()),
+        /// the first few violations with suggested fixes, or why the check has no result
+        notes: check.notes(),
+    }),
     id: "invariant",
     shape: ReportShape::List,
     summary: &[

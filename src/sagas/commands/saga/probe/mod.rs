@@ -14,7 +14,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::output::format::{ReportKind, ReportShape, Summary, fields};
 use crate::sagas::activity;
 use crate::sagas::probe::{ProbeReply, Prober};
 use crate::session::context::Context;
@@ -183,29 +183,23 @@ pub static KIND: ReportKind<ProbeRow> = ReportKind {
     name: "saga-probes",
     version: 1,
     doc: "One participant's answer about one saga",
-    columns: &[
-        Column::new("saga", "the kind of saga: NAME of [saga.NAME]")
-            .with_cell(|row| row.kind.clone().into()),
-        Column::new("saga_id", "its id")
-            .no_truncate()
-            .with_cell(|row| row.saga_id.clone().into()),
-        Column::new("probe", "the probe that was run").with_cell(|row| row.probe.clone().into()),
-        Column::new(
-            "answer",
-            "durable (the effect exists), not-durable (it doesn't), repeated (it exists more than \
-             once) or unknown",
-        )
-        .with_cell(|row| row.reply.answer.name().into()),
-        Column::new("took", "how long the probe took")
-            .align_right()
-            .with_cell(|row| row.reply.duration.into()),
-        Column::new("details", "additional data from the participant, as JSON")
-            .wide_only()
-            .with_cell(|row| row.reply.details.clone().into()),
-        Column::new("why", "why the answer is unknown")
-            .no_truncate()
-            .with_cell(|row| row.reply.answer.unknown_reason().into()),
-    ],
+    columns: &fields!(|row| {
+        /// the kind of saga: NAME of [saga.NAME]
+        saga: row.kind,
+        /// its id
+        [no_truncate] saga_id,
+        /// the probe that was run
+        probe,
+        /// durable (the effect exists), not-durable (it doesn't), repeated (it exists more than
+        /// once) or unknown
+        answer: row.reply.answer.name(),
+        /// how long the probe took
+        [align_right] took: row.reply.duration,
+        /// additional data from the participant, as JSON
+        [wide_only] details: row.reply.details,
+        /// why the answer is unknown
+        [no_truncate] why: row.reply.answer.unknown_reason(),
+    }),
     id: "saga_id",
     shape: ReportShape::List,
     summary: &[

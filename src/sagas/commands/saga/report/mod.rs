@@ -14,7 +14,7 @@ use crate::domain::saga::{Saga, SagaStatus};
 use crate::error::{ExitStatus, Result};
 use crate::flags::time::parse_bound;
 use crate::invocation::suggest::command;
-use crate::output::format::{Cell, Column, Field, NestedRows, ReportKind, ReportShape, Summary};
+use crate::output::format::{Cell, Field, NestedRows, ReportKind, ReportShape, Summary, fields};
 use crate::reporting::histogram::ratio;
 use crate::session::context::Context;
 
@@ -210,125 +210,84 @@ fn describe_sum(currency: Option<&str>, money: &MoneyAtRisk) -> String {
 
 /// Builds the columns that kinds and periods share, between the given first and last columns.
 macro_rules! figure_columns {
-    ($first:expr, $($last:expr),+ $(,)?) => {
-        [
-            $first,
-            Column::new("sagas", "number of sagas")
-                .align_right()
-                .with_cell(|row| row.figures.statistics.total().into()),
-            Column::new("running", "sagas that are running")
-                .align_right()
-                .with_cell(|row| row.figures.statistics.count(SagaStatus::Running).into()),
-            Column::new("compensating", "sagas being compensated")
-                .align_right()
-                .low_priority()
-                .with_cell(|row| row.figures.statistics.count(SagaStatus::Compensating).into()),
-            Column::new("compensation_failed", "sagas whose compensation failed")
-                .align_right()
-                .medium_priority()
-                .with_cell(|row| {
-                    row.figures.statistics.count(SagaStatus::CompensationFailed).into()
-                }),
-            Column::new("ended", "sagas that have ended")
-                .align_right()
-                .low_priority()
-                .with_cell(|row| row.figures.ended_count().into()),
-            Column::new("succeeded", "sagas that ended successfully")
-                .align_right()
-                .medium_priority()
-                .with_cell(|row| row.figures.statistics.count(SagaStatus::Succeeded).into()),
-            Column::new("failed", "sagas that ended unsuccessfully")
-                .align_right()
-                .medium_priority()
-                .with_cell(|row| row.figures.statistics.count(SagaStatus::Failed).into()),
-            Column::new(
-                "success_rate",
-                "fraction of ended sagas that succeeded, from 0 to 1; null if none has ended or \
-                 some outcomes are unknown",
-            )
-            .align_right()
-            .with_cell(|row| row.figures.success_rate().map(Cell::Share).into()),
-            Column::new("median_time", "median duration of ended sagas, from start to updated_at")
-                .align_right()
-                .with_cell(|row| row.figures.median.into()),
-            Column::new("p95_time", "95th percentile duration of ended sagas")
-                .align_right()
-                .with_cell(|row| row.figures.p95.into()),
-            Column::new(
-                "past_sla",
-                "sagas stuck past their deadline or SLA; \
-                 excludes late sagas that are still making progress",
-            )
-            .align_right()
-            .with_cell(|row| row.figures.statistics.late_count.into()),
-            Column::new("past_sla_unknown", "unfinished sagas that could not be checked for delays")
-                .align_right()
-                .low_priority()
-                .with_cell(|row| row.figures.statistics.maybe_late_count.into()),
-            Column::new("untimed", "ended sagas with an unknown duration")
-                .align_right()
-                .low_priority()
-                .with_cell(|row| row.figures.statistics.untimed_count.into()),
-            Column::new("unknown", "sagas that may or may not have ended")
-                .align_right()
-                .low_priority()
-                .with_cell(|row| row.figures.statistics.count(SagaStatus::Unknown).into()),
-            $($last),+
-        ]
+    (|$row:ident| { first { $($first:tt)+ } last { $($last:tt)+ } }) => {
+        fields!(|$row| {
+            $($first)+
+            /// number of sagas
+            sagas: $row.figures.statistics.total(),
+            /// sagas that are running
+            running: $row.figures.statistics.count(SagaStatus::Running),
+            /// sagas being compensated
+            [low_priority] compensating: $row.figures.statistics.count(SagaStatus::Compensating),
+            /// sagas whose compensation failed
+            [medium_priority]
+            compensation_failed: $row.figures.statistics.count(SagaStatus::CompensationFailed),
+            /// sagas that have ended
+            [low_priority] ended: $row.figures.ended_count(),
+            /// sagas that ended successfully
+            [medium_priority] succeeded: $row.figures.statistics.count(SagaStatus::Succeeded),
+            /// sagas that ended unsuccessfully
+            [medium_priority] failed: $row.figures.statistics.count(SagaStatus::Failed),
+            /// fraction of ended sagas that succeeded, from 0 to 1; null if none has ended or some
+            /// outcomes are unknown
+            success_rate: $row.figures.success_rate().map(Cell::Share),
+            /// median duration of ended sagas, from start to updated_at
+            [align_right] median_time: $row.figures.median,
+            /// 95th percentile duration of ended sagas
+            [align_right] p95_time: $row.figures.p95,
+            /// sagas stuck past their deadline or SLA; excludes late sagas that are still making
+            /// progress
+            past_sla: $row.figures.statistics.late_count,
+            /// unfinished sagas that could not be checked for delays
+            [low_priority] past_sla_unknown: $row.figures.statistics.maybe_late_count,
+            /// ended sagas with an unknown duration
+            [low_priority] untimed: $row.figures.statistics.untimed_count,
+            /// sagas that may or may not have ended
+            [low_priority] unknown: $row.figures.statistics.count(SagaStatus::Unknown),
+            $($last)+
+        })
     };
 }
 
-const AT_RISK_COLUMNS: &[Field<(Option<String>, MoneyAtRisk)>] = &[
-    Column::new("currency", "the currency; null if the row has none")
-        .with_cell(|(currency, _)| currency.clone().into()),
-    Column::new(
-        "amount",
-        "total for this currency, as an exact decimal string; null if no amount is known or the \
-         total exceeds 28 digits",
-    )
-    .align_right()
-    .with_cell(|(_, money)| known_amount(money).into()),
-    Column::new("sagas", "sagas whose amount is in the sum")
-        .align_right()
-        .with_cell(|(_, money)| money.saga_count.into()),
-    Column::new(
-        "unknown",
-        "sagas excluded from the total because their amount is unknown",
-    )
-    .align_right()
-    .with_cell(|(_, money)| money.unknown_amount_count.into()),
-];
+const AT_RISK_COLUMNS: &[Field<(Option<String>, MoneyAtRisk)>] = &fields!(|(currency, money)| {
+    /// the currency; null if the row has none
+    currency: *currency,
+    /// total for this currency, as an exact decimal string; null if no amount is known or the total
+    /// exceeds 28 digits
+    [align_right] amount: known_amount(money),
+    /// sagas whose amount is in the sum
+    sagas: money.saga_count,
+    /// sagas excluded from the total because their amount is unknown
+    unknown: money.unknown_amount_count,
+});
 
-const PERIOD_COLUMNS: &[Field<PeriodRow>] = &figure_columns!(
-    Column::new(
-        "from",
-        "start of the period in which the sagas started; null if unknown"
-    )
-    .with_cell(|row| row.from.into()),
-    Column::new("at_risk", "total amount in unfinished sagas, by currency")
-        .with_cell(|row| row.figures.sums_at_risk().into()),
-);
+const PERIOD_COLUMNS: &[Field<PeriodRow>] = &figure_columns!(|row| {
+    first {
+        /// start of the period in which the sagas started; null if unknown
+        from,
+    }
+    last {
+        /// total amount in unfinished sagas, by currency
+        at_risk: row.figures.sums_at_risk(),
+    }
+});
 
 pub static KIND: ReportKind<KindRow> = ReportKind {
     name: "saga-report",
     version: 1,
     doc: "Statistics for one kind of saga",
-    columns: &figure_columns!(
-        Column::new("saga", "the kind of saga: NAME of [saga.NAME]")
-            .with_cell(|row| row.kind.clone().into()),
-        Column::nested(
-            "at_risk",
-            "total amount in unfinished sagas, by currency",
-            &AT_RISK_COLUMNS
-        )
-        .with_cell(|row| row.at_risk_rows().into()),
-        Column::nested(
-            "periods",
-            "the same statistics per period, with --by",
-            &PERIOD_COLUMNS
-        )
-        .with_cell(|row| row.period_rows().into()),
-    ),
+    columns: &figure_columns!(|row| {
+        first {
+            /// the kind of saga: NAME of [saga.NAME]
+            saga: row.kind,
+        }
+        last {
+            /// total amount in unfinished sagas, by currency
+            [rows_of(&AT_RISK_COLUMNS)] at_risk: row.at_risk_rows(),
+            /// the same statistics per period, with --by
+            [rows_of(&PERIOD_COLUMNS)] periods: row.period_rows(),
+        }
+    }),
     id: "saga",
     shape: ReportShape::Record,
     summary: &[],

@@ -8,7 +8,7 @@ use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::domain::saga::SagaStatus;
 use crate::domain::saga::money::MoneyTotals;
-use crate::output::format::{Cell, Column, Entry, Field, Mark, Screen, Text};
+use crate::output::format::{Cell, Entry, Field, Mark, Screen, Text, fields};
 
 pub(super) fn draw(rows: &[KindRow]) -> Screen {
     if rows.is_empty() {
@@ -128,29 +128,17 @@ fn describe_durations(figures: &SagaFigures) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join(", "))
 }
 
-const PERIOD_TABLE: &[Field<PeriodRow>] = &[
-    Column::titled("From").with_cell(|row| {
-        let from = row.from.map(Instant::rfc3339_seconds);
-        from.map_or(Cell::Absent("unknown"), Cell::Text)
-    }),
-    Column::titled("Sagas")
-        .align_right()
-        .with_cell(|row| row.figures.statistics.total().into()),
-    Column::titled("Unfinished")
-        .align_right()
-        .low_priority()
-        .with_cell(|row| row.figures.unfinished_count().into()),
-    Column::titled("Overdue")
-        .align_right()
-        .with_cell(|row| row.figures.statistics.late_count.into()),
-    Column::titled("Success")
-        .align_right()
-        .with_cell(|row| row.figures.success_rate().map(Cell::Share).into()),
-    Column::titled("Median")
-        .align_right()
-        .low_priority()
-        .with_cell(|row| row.figures.median.into()),
-    Column::titled("At risk")
-        .no_truncate()
-        .with_cell(|row| money_at_risk(&row.figures).into()),
-];
+const PERIOD_TABLE: &[Field<PeriodRow>] = &fields!(|row| {
+    "From": from_cell(row),
+    "Sagas": row.figures.statistics.total(),
+    [low_priority] "Unfinished": row.figures.unfinished_count(),
+    "Overdue": row.figures.statistics.late_count,
+    "Success": row.figures.success_rate().map(Cell::Share),
+    [align_right, low_priority] "Median": row.figures.median,
+    [no_truncate] "At risk": money_at_risk(&row.figures),
+});
+
+fn from_cell(row: &PeriodRow) -> Cell {
+    let from = row.from.map(Instant::rfc3339_seconds);
+    from.map_or(Cell::Absent("unknown"), Cell::Text)
+}

@@ -20,7 +20,7 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Column, Field, NestedRows, NextStep, ReportKind, ReportShape, Summary,
+    Field, NestedRows, NextStep, ReportKind, ReportShape, Summary, fields,
 };
 use crate::sagas::commands::finding::recheck::Rechecker;
 use crate::session::context::Context;
@@ -376,76 +376,50 @@ impl SagaDetails {
     }
 }
 
-const STEP_COLUMNS: &[Field<SagaStep>] = &[
-    Column::new("step", "step name").with_cell(|step| step.name.clone().into()),
-    Column::new("done", "whether it is done; null if unknown").with_cell(|step| step.done.into()),
-    Column::new("state", "its state, as named by the service")
-        .with_cell(|step| step.state.clone().into()),
-    Column::new("at", "when it reached this state").with_cell(|step| step.at.into()),
-];
+const STEP_COLUMNS: &[Field<SagaStep>] = &fields!(|step| {
+    /// step name
+    step: step.name,
+    /// whether it is done; null if unknown
+    done,
+    /// its state, as named by the service
+    state,
+    /// when it reached this state
+    at,
+});
 
-const ITEM_COLUMNS: &[Field<LibrarySagaItem>] = &[
-    Column::new("item", "its identifier").with_cell(|item| item.identifier.clone().into()),
-    Column::new("state", "pending, running, failed or hook-failed")
-        .with_cell(|item| item.state.clone().into()),
-    Column::new("since", "when it last changed").with_cell(|item| item.since.into()),
-    Column::new("stream_id", "its stream")
-        .wide_only()
-        .with_cell(|item| item.stream_id.into()),
-    Column::new("error", "its error, redacted").with_cell(|item| item.error.clone().into()),
-];
+const ITEM_COLUMNS: &[Field<LibrarySagaItem>] = &fields!(|item| {
+    /// its identifier
+    item: item.identifier,
+    /// pending, running, failed or hook-failed
+    state,
+    /// when it last changed
+    since,
+    /// its stream
+    [wide_only] stream_id,
+    /// its error, redacted
+    error,
+});
 
 /// The columns that follow those of `saga list`.
-const DETAIL_COLUMNS: [Field<SagaRow<SagaDetails>>; 8] = [
-    Column::new(
-        "stuck",
-        "why it is stuck, and which tests could not run; empty if it has ended",
-    )
-    .leading()
-    .with_cell(|row| explain_judgement(&row.details.judgement).into()),
-    Column::new("next", "recommended action (stuck library sagas only)")
-        .leading()
-        .with_label("What to do")
-        .with_cell(|row| row.details.next_step.into()),
-    Column::new("completion", "which steps are done, and which are missing")
-        .with_cell(|row| row.details.completion_sentence().into()),
-    Column::nested(
-        "problems",
-        "its unrecovered dead letters and blocking messages, including those of its items",
-        &timeline::PROBLEM_COLUMNS,
-    )
-    .with_cell(|row| row.details.problem_rows().into()),
-    Column::nested(
-        "items",
-        "its first unfinished and failed items (library sagas only)",
-        &ITEM_COLUMNS,
-    )
-    .with_cell(|row| row.details.item_rows().into()),
-    Column::nested(
-        "steps",
-        "its steps, as returned by the configured query",
-        &STEP_COLUMNS,
-    )
-    .with_cell(|row| row.details.step_rows().into()),
-    Column::nested(
-        "timeline",
-        "its history, oldest first: its row, steps, messages, findings and repairs",
-        &timeline::COLUMNS,
-    )
-    .with_cell(|row| NestedRows::new(timeline::COLUMNS, &row.details.timeline).into()),
-    Column::new(
-        "needs",
-        "what it needs if it is stuck or has an open finding, as in `saga stuck`",
-    )
-    .with_cell(|row| {
-        row.details
-            .advice
-            .need
-            .as_ref()
-            .map(|need| need.kind.name())
-            .into()
-    }),
-];
+const DETAIL_COLUMNS: [Field<SagaRow<SagaDetails>>; 8] = fields!(|row| {
+    /// why it is stuck, and which tests could not run; empty if it has ended
+    [leading] stuck: explain_judgement(&row.details.judgement),
+    /// recommended action (stuck library sagas only)
+    [leading, with_label("What to do")] next: row.details.next_step,
+    /// which steps are done, and which are missing
+    completion: row.details.completion_sentence(),
+    /// its unrecovered dead letters and blocking messages, including those of its items
+    [rows_of(&timeline::PROBLEM_COLUMNS)] problems: row.details.problem_rows(),
+    /// its first unfinished and failed items (library sagas only)
+    [rows_of(&ITEM_COLUMNS)] items: row.details.item_rows(),
+    /// its steps, as returned by the configured query
+    [rows_of(&STEP_COLUMNS)] steps: row.details.step_rows(),
+    /// its history, oldest first: its row, steps, messages, findings and repairs
+    [rows_of(&timeline::COLUMNS)]
+    timeline: NestedRows::new(timeline::COLUMNS, &row.details.timeline),
+    /// what it needs if it is stuck or has an open finding, as in `saga stuck`
+    needs: row.details.advice.need.as_ref().map(|need| need.kind.name()),
+});
 
 /// The number of common columns and [`DETAIL_COLUMNS`] together.
 const COLUMN_COUNT: usize = 20;

@@ -7,7 +7,7 @@ use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::steps::SagaCompletion;
 use crate::domain::saga::stuck::StuckCriterion;
 use crate::domain::saga::{SagaStatus, library};
-use crate::output::format::{Cell, Column, Entry, Field, Layout, Mark, Screen, Text};
+use crate::output::format::{Cell, Entry, Field, Layout, Mark, Screen, Text, fields};
 use crate::reporting::columns::ERROR;
 use crate::sagas::commands::invariant::details::describe_details;
 use crate::sagas::commands::saga::list::SagaRow;
@@ -211,11 +211,9 @@ fn history_entry(entry: &SagaTimelineEntry, layout: &Layout) -> Entry {
         .details(remark.map(Text::data))
 }
 
-const ITEM_TABLE: &[Field<LibrarySagaItem>] = &[
-    Column::titled("Item").with_cell(|item| item.identifier.clone().into()),
-    Column::titled("Status").with_cell(|item| item.state.clone().into()),
-    Column::titled("For")
-        .align_right()
-        .with_cell(|item| Cell::Age(item.since)),
-    ERROR.with_cell(|item| item.error.clone().into()),
-];
+const ITEM_TABLE: &[Field<LibrarySagaItem>] = &fields!(|item| {
+    "Item": item.identifier,
+    "Status": item.state,
+    "For": Cell::Age(item.since),
+    ERROR: item.error,
+});

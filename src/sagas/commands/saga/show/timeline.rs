@@ -16,7 +16,7 @@ use crate::domain::saga::repair::RecordedRepair;
 use crate::domain::saga::steps::SagaStep;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, Field, NextStep, short_type};
+use crate::output::format::{Field, NextStep, fields, short_type};
 use crate::reporting::error_cells::short_headline;
 use crate::store::DecodedRow;
 use crate::store::service::sagas::messages::{SagaEvent, SagaMessages};
@@ -67,44 +67,30 @@ impl SagaTimelineEntry {
     }
 }
 
-pub(super) const COLUMNS: &[Field<SagaTimelineEntry>] = &[
-    Column::new(
-        "at",
-        "when it happened, or a future time if it is scheduled",
-    )
-    .with_cell(|entry| entry.at.into()),
-    Column::new(
-        "what",
-        "began, changed, deadline, step, outbox, inbox, perspective, dead letter, event, finding, \
-         repair",
-    )
-    .with_cell(|entry| entry.kind.into()),
-    Column::new(
-        "message_id",
-        "the message (event_work_id of a perspective event, event_id of an event)",
-    )
-    .with_cell(|entry| entry.message_id.into()),
-    Column::new("dead_letter_id", "the dead letter, if the entry is one")
-        .wide_only()
-        .with_cell(|entry| entry.dead_letter_id.into()),
-    Column::new(
-        "detail",
-        "details such as a state, a type or the first line of an error",
-    )
-    .no_truncate()
-    .with_cell(|entry| entry.detail().into()),
-];
+pub(super) const COLUMNS: &[Field<SagaTimelineEntry>] = &fields!(|entry| {
+    /// when it happened, or a future time if it is scheduled
+    at,
+    /// began, changed, deadline, step, outbox, inbox, perspective, dead letter, event, finding,
+    /// repair
+    what: entry.kind,
+    /// the message (event_work_id of a perspective event, event_id of an event)
+    message_id,
+    /// the dead letter, if the entry is one
+    [wide_only] dead_letter_id,
+    /// details such as a state, a type or the first line of an error
+    [no_truncate] detail: entry.detail(),
+});
 
-pub(super) const PROBLEM_COLUMNS: &[Field<SagaTimelineEntry>] = &[
-    Column::new("at", "when it was stored or dead-lettered").with_cell(|entry| entry.at.into()),
-    Column::new("what", "outbox, inbox, perspective or dead letter")
-        .with_cell(|entry| entry.kind.into()),
-    Column::new("detail", "its type, state and error")
-        .with_cell(|entry| entry.detail.clone().into()),
-    Column::new("command", "the command that helps")
-        .no_truncate()
-        .with_cell(|entry| entry.remedy.clone().map(|step| step.line).into()),
-];
+pub(super) const PROBLEM_COLUMNS: &[Field<SagaTimelineEntry>] = &fields!(|entry| {
+    /// when it was stored or dead-lettered
+    at,
+    /// outbox, inbox, perspective or dead letter
+    what: entry.kind,
+    /// its type, state and error
+    detail,
+    /// the command that helps
+    [no_truncate] command: entry.remedy.clone().map(|step| step.line),
+});
 
 /// Sorts oldest first. Entries without a time come last.
 pub fn sorted(mut entries: Vec<SagaTimelineEntry>) -> Vec<SagaTimelineEntry> {

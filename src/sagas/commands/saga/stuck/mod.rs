@@ -28,7 +28,7 @@ use crate::domain::saga::{Saga, SagaDefinition, SagaKey, SagaStatus, library};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::{
-    Cell, Column, ColumnLookup, NextStep, ReportKind, ReportShape, Summary,
+    Cell, ColumnLookup, NextStep, ReportKind, ReportShape, Summary, fields,
 };
 use crate::reporting::listing::PageArgs;
 use crate::sagas::needs;
@@ -445,65 +445,47 @@ pub static KIND: ReportKind<StuckSaga> = ReportKind {
     name: "stuck-sagas",
     version: 1,
     doc: "One unfinished saga that at least one test reports as stuck",
-    columns: &[
-        Column::new(
-            "saga",
-            "saga name: NAME in [saga.NAME], or a library saga's SagaName",
-        )
-        .with_cell(|row| row.kind.clone().into()),
-        Column::new("saga_id", "saga id")
-            .no_truncate()
-            .with_cell(|row| row.saga.saga_id.clone().into()),
-        Column::new("state", "its state, as named by the service")
-            .with_cell(|row| row.saga.state.clone().into()),
-        Column::new(
-            "tests",
-            "the tests it fails: age (past its deadline, or past the SLA without progress), \
-             progress (no recent progress), state (a dead end, abandoned, or without a watchdog)",
-        )
-        .with_cell(|row| {
-            test_names_cell(row.judgement.reasons.iter().map(|reason| reason.criterion))
-        }),
-        Column::new("since", "when it became stuck")
-            .with_cell(|row| row.judgement.stuck_since().into()),
-        Column::new("amount", "money at risk, as an exact decimal string")
-            .align_right()
-            .with_cell(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
-        Column::new("currency", "the currency of the amount")
-            .with_cell(|row| row.saga.currency.clone().into()),
-        Column::new("progress", "its progress, as returned by the query")
-            .with_cell(|row| row.saga.progress.clone().into()),
-        Column::new("started_at", "when it started").with_cell(|row| row.saga.started_at.into()),
-        Column::new("updated_at", "when it last changed")
-            .with_cell(|row| row.saga.updated_at.into()),
-        Column::new("deadline", "when it must finish")
-            .future_time()
-            .with_cell(|row| row.saga.deadline.into()),
-        Column::new("version", "the version that the next update must match")
-            .with_cell(|row| row.saga.version.clone().into()),
-        Column::new("unknown", "the tests that could not run")
-            .with_cell(|row| test_names_cell(row.judgement.unknown_criteria.iter().copied())),
-        Column::new("odd", "values in its row that could not be read")
-            .with_cell(|row| unreadable_values_cell(&row.saga)),
-        Column::new("why", "why it is stuck")
-            .no_truncate()
-            .with_cell(reasons_cell),
-        Column::new("next", "recommended action (library sagas only)")
-            .no_truncate()
-            .with_cell(|row| row.next_step.into()),
-        Column::new(
-            "needs",
-            "what it needs next: replay, fix, refund, decision or time",
-        )
-        .requires_lookup(ColumnLookup::SagaNeed)
-        .with_cell(|row| row.need.as_ref().map(|need| need.kind.name()).into()),
-        Column::new(
-            "waits_for",
-            "the unfinished message or dead letter that it waits for",
-        )
-        .requires_lookup(ColumnLookup::SagaNeed)
-        .with_cell(|row| row.need.as_ref().and_then(SagaNeed::message_id).into()),
-    ],
+    columns: &fields!(|row| {
+        /// saga name: NAME in [saga.NAME], or a library saga's SagaName
+        saga: row.kind,
+        /// saga id
+        [no_truncate] saga_id: row.saga.saga_id,
+        /// its state, as named by the service
+        state: row.saga.state,
+        /// the tests it fails: age (past its deadline, or past the SLA without progress), progress
+        /// (no recent progress), state (a dead end, abandoned, or without a watchdog)
+        tests: test_names_cell(row.judgement.reasons.iter().map(|reason| reason.criterion)),
+        /// when it became stuck
+        since: row.judgement.stuck_since(),
+        /// money at risk, as an exact decimal string
+        [align_right] amount: row.saga.amount.map(|amount| amount.to_string()),
+        /// the currency of the amount
+        currency: row.saga.currency,
+        /// its progress, as returned by the query
+        progress: row.saga.progress,
+        /// when it started
+        started_at: row.saga.started_at,
+        /// when it last changed
+        updated_at: row.saga.updated_at,
+        /// when it must finish
+        [future_time] deadline: row.saga.deadline,
+        /// the version that the next update must match
+        version: row.saga.version,
+        /// the tests that could not run
+        unknown: test_names_cell(row.judgement.unknown_criteria.iter().copied()),
+        /// values in its row that could not be read
+        odd: unreadable_values_cell(&row.saga),
+        /// why it is stuck
+        [no_truncate] why: reasons_cell(row),
+        /// recommended action (library sagas only)
+        [no_truncate] next: row.next_step,
+        /// what it needs next: replay, fix, refund, decision or time
+        [requires_lookup(ColumnLookup::SagaNeed)]
+        needs: row.need.as_ref().map(|need| need.kind.name()),
+        /// the unfinished message or dead letter that it waits for
+        [requires_lookup(ColumnLookup::SagaNeed)]
+        waits_for: row.need.as_ref().and_then(SagaNeed::message_id),
+    }),
     id: "saga_id",
     shape: ReportShape::Table(TABLE),
     summary: &[

@@ -10,25 +10,19 @@ use crate::domain::saga::probed::ProbedSaga;
 use crate::domain::saga::stuck::{StuckCriterion, StuckReason};
 use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::error::Result;
-use crate::output::format::{Cell, Column, ColumnLookup, Field, Tone};
+use crate::output::format::{Cell, ColumnLookup, Field, Tone, fields};
 use crate::sagas::commands::saga::columns::{AMOUNT, ID, id_cell};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::probed_sagas;
 
-pub(super) const TABLE: &[Field<StuckSaga>] = &[
-    ID.with_cell(|row| id_cell(&row.saga)),
-    Column::titled("Saga")
-        .medium_priority()
-        .with_cell(|row| row.kind.clone().into()),
-    AMOUNT.with_cell(|row| row.saga.money().into()),
-    Column::titled("Stuck")
-        .align_right()
-        .with_cell(|row| row.judgement.stuck_since().map(Cell::Age).into()),
-    Column::titled("Needs")
-        .requires_lookup(ColumnLookup::SagaNeed)
-        .with_cell(need_cell),
-];
+pub(super) const TABLE: &[Field<StuckSaga>] = &fields!(|row| {
+    ID: id_cell(&row.saga),
+    [medium_priority] "Saga": row.kind,
+    AMOUNT: row.saga.money(),
+    "Stuck": row.judgement.stuck_since().map(Cell::Age),
+    [requires_lookup(ColumnLookup::SagaNeed)] "Needs": need_cell(row),
+});
 
 impl StuckSaga {
     fn reason(&self, criterion: StuckCriterion) -> Option<&StuckReason> {
