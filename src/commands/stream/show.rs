@@ -77,6 +77,14 @@ impl StreamShowArgs {
                 "see why it is blocked",
             );
         }
+        if let Some(letter) = &list.first_open_letter {
+            let id = letter.row;
+            context.console.abbreviate(IdSpace::DeadLetters, [id]);
+            context.suggest(
+                &command!("dlq show {id}").for_service(letter.service.as_str()),
+                "look at its first open dead letter",
+            );
+        }
 
         if let Some(id) = list.id
             && !list.is_id_known
@@ -114,6 +122,7 @@ struct StreamRows {
     is_id_known: bool,
     /// The first stream shown that has a blocking message.
     first_blocked_stream: Option<InService<Uuid>>,
+    first_open_letter: Option<InService<Uuid>>,
     /// How many of the messages shown are waiting.
     waiting_count: u64,
     dead_letters: DeadLetterTotals,
@@ -495,6 +504,9 @@ impl listing::PagedList for StreamRows {
         }
         if let Some(EntryContent::DeadLetter(letter)) = row.content() {
             self.dead_letters.overdue += u64::from(letter.overdue_since.is_some());
+            if !letter.status.is_closed() && self.first_open_letter.is_none() {
+                self.first_open_letter = Some(InService::new(&row.service, letter.dead_letter_id));
+            }
         }
     }
 
