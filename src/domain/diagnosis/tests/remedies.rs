@@ -31,8 +31,8 @@ fn remedies_are_complete_commands() {
     assert_eq!(
         commands,
         [
-            format!("whizbang retry {id} --reset-attempts --break-at-most-once --reason '..'"),
             format!("whizbang promote {id} --reason '..'"),
+            format!("whizbang retry {id} --reset-attempts --break-at-most-once --reason '..'"),
         ]
     );
 }
