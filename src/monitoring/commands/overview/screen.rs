@@ -93,45 +93,46 @@ fn draw_problems(service: &ServiceVitals) -> Screen {
     let problems = attention::list_joined_items(&service.check_results);
     let unknowns = unknown_entries(service);
 
+    // A check can be critical although all of its causes are postponed, and no warning may hide that.
+    let is_any_critical = !service.table_locks.is_empty()
+        || problems.iter().any(|it| it.state() == CheckState::Critical);
+    let still_critical = attention::find_critical(service)
+        .filter(|_| !is_any_critical)
+        .map(|result| still_critical_entry(service, result, problems.is_empty()));
+
     let mut screen = Screen::default();
-    if problems.is_empty() && service.table_locks.is_empty() {
-        screen.append(draw_verdict(service));
+    if problems.is_empty() && !is_any_critical && still_critical.is_none() {
+        let verdict = attention::CalmVerdict::of(service);
+        let text = Text::from(verdict.sentence());
+        screen.line(match verdict {
+            attention::CalmVerdict::AllClear => text.toned(Tone::Good),
+            _ => text,
+        });
     }
 
     let entries = locked_table_entry(service)
         .into_iter()
         .chain(starved_inbox_entry(service))
         .chain(problems.iter().map(problem_entry))
+        .chain(still_critical)
         .chain(unknowns);
     screen.entries(entries);
     screen
 }
 
-/// Draws what the overview says if it has no problem to list.
-fn draw_verdict(service: &ServiceVitals) -> Screen {
-    let mut screen = Screen::default();
-    if let Some(critical) = attention::find_critical(service) {
-        let command =
-            SuggestedCommand::new(&critical.command).for_service(service.service.as_str());
-        let text = format!("{} is still critical", command!("check"));
-        let acknowledge = command!("check --ack {} --until +12h", critical.name);
-        let acknowledge = acknowledge.for_service(service.service.as_str());
-        let way_out = attention::has_postponed_work(service)
-            .then(|| format!("If that can wait for the postponed work, run {acknowledge}."));
-        let entry = Entry::marked(Mark::Critical, text)
-            .details([Text::muted(as_sentence(&critical.message))])
-            .details(way_out.map(Text::muted));
-        screen.entries([entry.command(&command)]);
-        return screen;
-    }
+/// An acknowledgement is offered only for the last problem, because fixing the others may end it.
+fn still_critical_entry(service: &ServiceVitals, critical: &CheckResult, is_last: bool) -> Entry {
+    let command = SuggestedCommand::new(&critical.command).for_service(service.service.as_str());
+    let text = format!("{} is still critical", command!("check"));
+    let acknowledge = command!("check --ack {} --until +12h", critical.name);
+    let acknowledge = acknowledge.for_service(service.service.as_str());
+    let way_out = (is_last && attention::has_postponed_work(service))
+        .then(|| format!("If that can wait for the postponed work, run {acknowledge}."));
 
-    match attention::CalmVerdict::of(service) {
-        verdict @ attention::CalmVerdict::AllClear => {
-            screen.line(Text::from(verdict.sentence()).toned(Tone::Good))
-        }
-        verdict => screen.line(verdict.sentence()),
-    };
-    screen
+    Entry::marked(Mark::Critical, text)
+        .details([Text::muted(as_sentence(&critical.message))])
+        .details(way_out.map(Text::muted))
+        .command(&command)
 }
 
 fn locked_table_entry(service: &ServiceVitals) -> Option<Entry> {
