@@ -88,7 +88,7 @@ pub struct LaneDiagnosis {
     pub lane: StreamLane,
     pub status: LaneStatus,
     pub condition: LaneCondition,
-    /// The row that explains the lane's state, and its cause. This is the head, else the first row
+    /// The row that explains the lane's state, and its cause. This is the head, else a row
     /// that needs attention, else the first row.
     pub subject: Option<(RowFacts, WaitCause)>,
     /// Whether the subject is a head, so that rows behind it cannot be claimed.
@@ -236,7 +236,7 @@ pub fn diagnose(facts: LaneFacts, circumstances: &ServiceCircumstances) -> LaneD
     ));
 
     let subject = head
-        .or_else(|| subject_without_head(&diagnosed_rows))
+        .or_else(|| subject_without_head(&diagnosed_rows, requested_id))
         .map(|index| diagnosed_rows.swap_remove(index));
     let may_have_followers = match head {
         Some(_) => counts.followers != Some(0),
@@ -468,20 +468,24 @@ fn delays_publishing(cause: &WaitCause) -> bool {
     matches!(cause, WaitCause::AwaitsSequence { .. })
 }
 
-/// Picks the subject of a lane without a head: the first stalled row, else the first that needs
-/// attention, else the first row.
-fn subject_without_head(diagnosed_rows: &[(RowFacts, WaitCause)]) -> Option<usize> {
+/// Picks the subject of a lane without a head: a stalled row, else one that needs attention, else
+/// the first row. Among equals the requested row wins, because only the subject gets advice.
+fn subject_without_head(
+    diagnosed_rows: &[(RowFacts, WaitCause)],
+    requested_id: Option<Uuid>,
+) -> Option<usize> {
     if diagnosed_rows.is_empty() {
         return None;
     }
 
-    let first_where = |predicate: fn(&WaitCause) -> bool| {
-        diagnosed_rows
-            .iter()
-            .position(|(_, cause)| predicate(cause))
+    let best_where = |predicate: fn(&WaitCause) -> bool| {
+        let rows = diagnosed_rows.iter().enumerate();
+        rows.filter(|(_, (_, cause))| predicate(cause))
+            .min_by_key(|(_, (facts, _))| Some(facts.row.message_id) != requested_id)
+            .map(|(index, _)| index)
     };
-    first_where(WaitCause::is_stalled)
-        .or_else(|| first_where(WaitCause::needs_attention))
+    best_where(WaitCause::is_stalled)
+        .or_else(|| best_where(WaitCause::needs_attention))
         .or(Some(0))
 }
 

@@ -225,6 +225,8 @@ impl RemedyInputs<'_> {
             _ if facts.row.at_most_once_schedule.is_some() && can_retry => {
                 LaneSituation::RunsOnlyOnce
             }
+            // It may be what crashes the instances, so it mustn't be run again lightly.
+            _ if lane.is_out_of_attempts && would_fail => LaneSituation::CannotSucceed,
             WaitCause::Obstructed(ClaimObstacle::LeaseWithoutEnd { .. })
             | WaitCause::DeadLease(DeadLease::InstanceGone { .. }) => LaneSituation::DeadLease,
             WaitCause::RetriedPastLimit(_)

@@ -107,7 +107,7 @@ const CASES: &[(WorkTable, &[Fact], &str, &str)] = &[
     // A park comes first only if it keeps followers behind a message that needs a fix.
     (Outbox, &[NeedsAFix], "park", "park promote"),
     (Outbox, &[NeedsAFix, OutOfAttempts], "park", "park promote retry"),
-    (Outbox, &[NeedsAFix, OutOfAttempts, Alone], "wait", "retry promote"),
+    (Outbox, &[NeedsAFix, OutOfAttempts, Alone], "promote", "promote retry"),
     (Outbox, &[NeedsAFix, Later], "park", "park promote retry"),
     (Outbox, &[NeedsAFix, Later, Alone], "promote", "promote retry"),
     (Inbox, &[NeedsAFix, Later], "promote", "promote retry"),

@@ -143,6 +143,24 @@ fn the_requested_message_is_described_when_it_is_not_first() {
 }
 
 #[test]
+fn a_requested_message_gets_the_advice_unless_another_matters_more() {
+    let parked = |minutes| scheduled(Inbox, minutes, Instant::Infinity);
+    let subject_of = |rows: [RowFacts; 2]| {
+        let ids = rows.each_ref().map(|facts| facts.row.message_id);
+        let facts = LaneFacts {
+            requested_id: Some(ids[1]),
+            ..lane_facts(Inbox, rows.to_vec(), waiting(2))
+        };
+        let lane = diagnose(facts, &circumstances());
+        let subject = lane.subject_row().unwrap().message_id;
+        ids.iter().position(|id| *id == subject)
+    };
+
+    assert_eq!(subject_of([parked(8), parked(5)]), Some(1));
+    assert_eq!(subject_of([parked(8), row(Inbox, 5)]), Some(0));
+}
+
+#[test]
 fn a_service_without_dead_letters_is_not_said_to_dead_letter() {
     let circumstances = ServiceCircumstances {
         lacks_dead_letters: true,
