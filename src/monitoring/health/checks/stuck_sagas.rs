@@ -28,12 +28,18 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let sagas = cache.sagas(tx).await?;
     let stuck = MeasuredValue::of_search(sagas.stuck_count, sagas.read_errors.is_empty());
     let message = stuck.counted("saga is stuck", "sagas are stuck");
-    let mut reading = saga_reading(
-        sagas,
-        stuck.clone(),
-        message.clone(),
-        "saga stuck".to_owned(),
-    );
+
+    // The library's sagas have their own check, so the list must leave them out to match this
+    // count.
+    let may_have_library_sagas = includes_library_sagas
+        && sagas.stuck_count > 0
+        && !library::list_read_models(tx).await?.is_empty();
+    let command = if may_have_library_sagas {
+        "saga stuck --source configured"
+    } else {
+        "saga stuck"
+    };
+    let mut reading = saga_reading(sagas, stuck.clone(), message.clone(), command.to_owned());
 
     if sagas.stuck_count == sagas.stuck_and_failed_count && sagas.read_errors.is_empty() {
         reading.covered_by = Some(CheckName::CompensationFailed);
@@ -57,13 +63,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         None => message,
     };
 
-    // The library's sagas have their own check, so the list must leave them out to match this
-    // count.
-    let may_have_library_sagas =
-        includes_library_sagas && !library::list_read_models(tx).await?.is_empty();
-    let command = may_have_library_sagas.then_some("saga stuck --source configured");
     Ok(reading
-        .with_advice(advice, command)
+        .with_advice(advice, None)
         .with_alert_text(alert_text)
         .with_names(names)
         .with_short_command("saga stuck"))
