@@ -14,7 +14,7 @@ pub struct LetterSituation {
     pub status: DeadLetterStatus,
     pub cause: ErrorCause,
     pub activity: ErrorActivity,
-    /// A list needn't look for one, because the replay has its own preview and guards.
+    /// `None` if there is none, or if nobody has looked. The replay has its own guards.
     pub hazard: Option<Hazard>,
 }
 
@@ -44,6 +44,13 @@ impl Hazard {
     pub fn choose(status: DeadLetterStatus, hazards: impl Iterator<Item = Self>) -> Option<Self> {
         let is_retried = status == DeadLetterStatus::WillBeRetried;
         hazards.min_by_key(|hazard| (is_retried && !hazard.concerns_retry(), *hazard))
+    }
+
+    /// The hazard of several dead letters, from that of each. There is none if any can be replayed.
+    /// Otherwise it is the least decisive, because the advice has to suit all of them.
+    pub fn of_all(hazards: impl Iterator<Item = Option<Self>>) -> Option<Self> {
+        let hazards: Option<Vec<Self>> = hazards.collect();
+        hazards?.into_iter().max()
     }
 
     /// Whether it also matters if the service retries the message by itself.
@@ -85,6 +92,8 @@ pub enum LetterAction {
     Replay,
     /// Replay a few, because nothing else can show whether the error has passed.
     Try,
+    /// See what a replay needs.
+    Preview,
     /// Find out whether the receivers accept a late message, and then replay it.
     DecideOnOrder,
     Hold {
@@ -108,6 +117,10 @@ pub struct LetterAdvice {
 impl LetterAdvice {
     pub fn recommends_replay(&self) -> bool {
         self.actions.first() == Some(&LetterAction::Replay)
+    }
+
+    pub fn has_trial(&self) -> bool {
+        self.actions.contains(&LetterAction::Try)
     }
 
     pub fn allows_hold(&self) -> bool {
@@ -136,10 +149,10 @@ pub fn advise(situation: LetterSituation) -> Option<LetterAdvice> {
         return None;
     }
 
-    let mut advice = weigh(situation);
+    let mut advice = advise_on_hazard(situation).unwrap_or_else(|| advise_on_error(situation));
     // People follow the first suggestion without reading on, which must not overrule a colleague.
     if status.is_postponed() && hazard != Some(Hazard::Detached) {
-        if advice.recommends_replay() && hazard.is_none() {
+        if advice.recommends_replay() {
             advice.sentence = match status {
                 DeadLetterStatus::OnHold => "Replay once the hold is no longer needed.",
                 _ => "Check the reason for the promotion before a replay.",
@@ -152,80 +165,94 @@ pub fn advise(situation: LetterSituation) -> Option<LetterAdvice> {
     Some(advice)
 }
 
-/// Weighs the hazard against the error.
-fn weigh(situation: LetterSituation) -> LetterAdvice {
-    use LetterAction::{DecideOnOrder, Inspect, Replay, Try};
-    let hold = |until| LetterAction::Hold { until };
-    let give_up = |condition| LetterAction::GiveUp { condition };
-    let hold_for_now = hold("you know more");
+const HOLD_FOR_NOW: LetterAction = hold("you know more");
 
-    let LetterSituation {
-        status,
-        cause,
-        activity,
-        hazard,
-    } = situation;
-    let may_succeed = activity.favors_replay(cause);
-    let is_next_to_run = may_succeed || status == DeadLetterStatus::WillBeRetried;
+const fn hold(until: &'static str) -> LetterAction {
+    LetterAction::Hold { until }
+}
 
-    let (sentence, actions) = match (hazard, cause) {
-        (Some(Hazard::Detached | Hazard::HasProbablyRun), _) => (
+const fn give_up(condition: &'static str) -> LetterAction {
+    LetterAction::GiveUp { condition }
+}
+
+/// Returns `None` if there is no hazard, or if the error matters more.
+fn advise_on_hazard(situation: LetterSituation) -> Option<LetterAdvice> {
+    use LetterAction::{DecideOnOrder, Inspect, Preview};
+
+    let cause = situation.cause;
+    let may_succeed = situation.activity.favors_replay(cause);
+    let is_next_to_run = may_succeed || situation.status == DeadLetterStatus::WillBeRetried;
+
+    let (sentence, actions) = match situation.hazard? {
+        Hazard::Detached | Hazard::HasProbablyRun => (
             "Don't replay, because that would probably be a second run.",
             vec![give_up("it must not run again")],
         ),
-        (Some(Hazard::SagaCompensated), _) => (
+        Hazard::SagaCompensated => (
             "Don't replay, because the saga was compensated instead. That could repeat a refund, \
              or redo a step that was undone.",
             vec![Inspect, give_up("the compensation succeeded")],
         ),
-        (Some(Hazard::SagaClosed), _) => (
+        Hazard::SagaClosed if may_succeed || cause != ErrorCause::NeedsAFix => (
             "Check the saga first. A replay could repeat a refund, or redo a step that was undone.",
-            vec![
-                Inspect,
-                hold_for_now,
-                give_up("the saga no longer needs it"),
-            ],
+            vec![Inspect, Preview, HOLD_FOR_NOW],
         ),
-        (Some(Hazard::Impossible), _) => ("A replay isn't possible.", vec![Inspect, hold_for_now]),
-        (Some(Hazard::RunsOnlyOnce), _) => (
+        Hazard::Impossible => ("A replay isn't possible.", vec![Inspect, HOLD_FOR_NOW]),
+        Hazard::RunsOnlyOnce => (
             "Check first whether the step took effect, because it must run only once.",
-            vec![Inspect, hold_for_now],
+            vec![Inspect, HOLD_FOR_NOW],
         ),
-        (Some(Hazard::PublishesRejected), _) => (
+        Hazard::PublishesRejected => (
             "Don't replay yet, because messages can be lost until the broker is fixed.",
             vec![hold("the broker is fixed"), Inspect],
         ),
-        (Some(Hazard::ReceptorsSkipped), _) if is_next_to_run => (
+        Hazard::ReceptorsSkipped if is_next_to_run => (
             "Restart the service before a replay.",
             vec![hold("a restart"), Inspect],
         ),
-        (Some(Hazard::Refused), _) if may_succeed => (
+        Hazard::Refused if may_succeed => (
             "Another attempt may succeed, but a plain replay would be refused.",
-            vec![Replay, hold_for_now],
+            vec![Preview, HOLD_FOR_NOW],
         ),
-        (Some(Hazard::OrderUnknown), _) if may_succeed => (
+        Hazard::OrderUnknown if may_succeed => (
             "A person must decide, because newer messages of the same stream may have run.",
-            vec![hold_for_now, DecideOnOrder],
+            vec![HOLD_FOR_NOW, DecideOnOrder],
         ),
+        _ => return None,
+    };
+    Some(LetterAdvice { sentence, actions })
+}
+
+fn advise_on_error(situation: LetterSituation) -> LetterAdvice {
+    use LetterAction::{Inspect, Preview, Replay, Try};
+
+    let activity = situation.activity;
+    let may_succeed = activity.favors_replay(situation.cause);
+    let trial = match situation.hazard {
+        None | Some(Hazard::OrderUnknown | Hazard::DamagedByRetry) => Try,
+        Some(_) => Preview,
+    };
+
+    let (sentence, actions) = match situation.cause {
         _ if may_succeed && activity.has_passed() => (
             "The error has passed, so a replay should succeed.",
-            vec![Replay, hold_for_now],
+            vec![Replay, HOLD_FOR_NOW],
         ),
         _ if may_succeed => (
             "The error looks transient, so a replay may succeed.",
-            vec![Replay, hold_for_now],
+            vec![Replay, HOLD_FOR_NOW],
         ),
-        (_, ErrorCause::NeedsAFix) => (
+        ErrorCause::NeedsAFix => (
             "Don't replay yet, because the error needs a fix.",
             vec![hold("the fix"), Inspect],
         ),
-        (_, ErrorCause::CheckFirst) => (
+        ErrorCause::CheckFirst => (
             "Check first whether the step took effect.",
-            vec![Inspect, hold_for_now],
+            vec![Inspect, HOLD_FOR_NOW],
         ),
-        (_, ErrorCause::Rejected) => (
+        ErrorCause::Rejected => (
             "Don't replay, because the request was rejected.",
-            vec![Inspect, give_up("the rejection is final"), hold_for_now],
+            vec![Inspect, give_up("the rejection is final"), HOLD_FOR_NOW],
         ),
         _ if activity.calls_for_waiting() => (
             "Don't replay yet, because other messages have just failed with the same error.",
@@ -233,7 +260,7 @@ fn weigh(situation: LetterSituation) -> LetterAdvice {
         ),
         _ => (
             "Read the error before a replay, because the cause is unknown.",
-            vec![Inspect, Try, hold_for_now],
+            vec![Inspect, trial, HOLD_FOR_NOW],
         ),
     };
     LetterAdvice { sentence, actions }
@@ -257,6 +284,7 @@ mod tests {
         let names = actions.into_iter().flatten().map(|action| match action {
             LetterAction::Replay => "replay",
             LetterAction::Try => "try",
+            LetterAction::Preview => "preview",
             LetterAction::DecideOnOrder => "decide",
             LetterAction::Hold { .. } => "hold",
             LetterAction::GiveUp { .. } => "give-up",
@@ -305,7 +333,11 @@ mod tests {
             (OnHold, Transient, HasProbablyRun, "inspect give-up"),
             (OnHold, Transient, Detached, "give-up"),
             (OnHold, Transient, SagaCompensated, "inspect give-up"),
-            (NeedsDecision, Transient, SagaClosed, "inspect hold give-up"),
+            // It may be a refund that is still owed.
+            (NeedsDecision, Transient, SagaClosed, "inspect preview hold"),
+            (NeedsDecision, NeedsAFix, SagaClosed, "hold inspect"),
+            (NeedsDecision, Transient, Refused, "preview hold"),
+            (NeedsDecision, Unknown, Refused, "inspect preview hold"),
             // Another service may be able to replay it.
             (NeedsDecision, Rejected, Impossible, "inspect hold"),
             (NeedsDecision, Transient, RunsOnlyOnce, "inspect hold"),
@@ -360,6 +392,16 @@ mod tests {
         if situation.status.is_postponed() {
             assert!(!advice.recommends_replay(), "{situation:?}");
         }
+    }
+
+    #[test]
+    fn several_dead_letters_have_a_hazard_only_if_each_has_one() {
+        let has_run = Some(Hazard::HasProbablyRun);
+        let refused = Some(Hazard::Refused);
+
+        assert_eq!(Hazard::of_all([has_run, None].into_iter()), None);
+        // Giving up all of them would lose the one that hasn't run.
+        assert_eq!(Hazard::of_all([has_run, refused].into_iter()), refused);
     }
 
     #[test]

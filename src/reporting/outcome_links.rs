@@ -44,3 +44,10 @@ pub fn suggest<'i>(
         console.suggest([NextStep::new(&watch, "wait for the messages to run")]);
     }
 }
+
+pub fn resume_step(replay: Uuid) -> NextStep {
+    NextStep::new(
+        &command!("operation resume {replay}"),
+        "if the replay has stopped, send its remaining waves in order",
+    )
+}

@@ -16,6 +16,7 @@ use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::probed_sagas;
 use crate::store::operator::repairs::{self, OpenRepairOperation};
+use crate::store::service::recent_errors;
 use crate::store::service::sagas::messages::SagaItemScope;
 
 /// Finds the need of each saga. A list of sagas is still of use if their messages can't be searched
@@ -67,6 +68,14 @@ async fn find_with_activities(
         }
         activity::abbreviate(context, &need.message);
         needs.push((need, activity));
+    }
+
+    if needs.iter().any(|(need, _)| need.kind == NeedKind::Replay) {
+        let recent = context.store.read(recent_errors::fetch).await?;
+        for (need, _) in &mut needs {
+            let signature = need.message.as_ref().and_then(|message| message.signature);
+            need.error_activity = recent.activity(signature);
+        }
     }
     Ok(needs)
 }

@@ -10,8 +10,7 @@ use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::reason::ChangeArgs;
-use crate::invocation::suggest::command;
-use crate::output::format::NextStep;
+use crate::reporting::outcome_links::resume_step;
 use crate::session::context::Context;
 use crate::store::operator::bulk::OperationProgress;
 use crate::store::operator::waves::{count_returned, find_replays};
@@ -69,13 +68,6 @@ pub async fn note_all_left(context: &mut Context<'_>) {
             .warn(&format!("replay {id} still has waves to send"));
         context.console.suggest_first(resume_step(id));
     }
-}
-
-pub fn resume_step(replay: Uuid) -> NextStep {
-    NextStep::new(
-        &command!("operation resume {replay}"),
-        "if the replay has stopped, send its remaining waves in order",
-    )
 }
 
 /// Sends the remaining waves. There is no prompt, because they would soon go anyway, out of order.

@@ -9,6 +9,9 @@ use super::probed::ProbedSaga;
 use super::stuck::StuckCriterion;
 use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::instant::Instant;
+use crate::domain::advice::{Hazard, LetterAdvice, LetterSituation, advise};
+use crate::domain::dead_letter_status::DeadLetterStatus;
+use crate::domain::error_activity::ErrorActivity;
 use crate::domain::finding::{InvariantFinding, Recheck};
 use crate::domain::judgement::ErrorCause;
 use crate::domain::postponement::Postponer;
@@ -66,6 +69,8 @@ pub struct SagaNeed {
     reason: String,
     /// The unfinished message that the saga waits for, if any.
     pub message: Option<SagaMessage>,
+    /// Whether the error of that message still occurs. It is read only for a replay.
+    pub error_activity: ErrorActivity,
     /// The open operation of a repair that the saga waits for, if any.
     pub operation_id: Option<Uuid>,
     /// Whether something other than a message is known to keep every job from compensating it.
@@ -222,6 +227,7 @@ impl SagaNeed {
             kind,
             reason,
             message: None,
+            error_activity: ErrorActivity::default(),
             operation_id: None,
             is_left_to_person: false,
             status,
@@ -232,6 +238,21 @@ impl SagaNeed {
     /// The id of its message or dead letter.
     pub fn message_id(&self) -> Option<Uuid> {
         self.message.as_ref().map(SagaMessage::id)
+    }
+
+    /// The advice about the dead letter whose replay it needs, unless someone has postponed that.
+    pub fn advise_on_replay(&self, hazard: Option<Hazard>) -> Option<LetterAdvice> {
+        let message = self.message.as_ref()?;
+        if self.kind != NeedKind::Replay || message.state != SagaMessageState::Undecided {
+            return None;
+        }
+
+        advise(LetterSituation {
+            status: DeadLetterStatus::NeedsDecision,
+            cause: message.cause?,
+            activity: self.error_activity,
+            hazard,
+        })
     }
 
     /// Whether one of the library's sagas waits for its watchdog's tick, which is a dead letter.
@@ -265,6 +286,9 @@ impl SagaNeed {
 
     fn describe(&self, separator: &str) -> String {
         let remedy = match (self.kind, &self.message) {
+            (NeedKind::Replay, Some(message)) if self.error_activity.calls_for_waiting() => {
+                return format!("a replay of {}, once its error has passed", message.name);
+            }
             (NeedKind::Replay, Some(message)) => return format!("a replay of {}", message.name),
             (NeedKind::Fix, _) => "a fix",
             (NeedKind::Decision | NeedKind::Replay, _) => "a decision",

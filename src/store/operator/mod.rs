@@ -9,7 +9,6 @@ pub(super) mod audited;
 pub mod bulk;
 pub mod checks;
 pub mod closed_sagas;
-pub mod declined;
 pub mod erasure;
 pub mod findings;
 pub mod images;

@@ -121,7 +121,12 @@ async fn poison_messages_are_posted_by_cause_too() {
     let post = check(&db, &webhook, &["poison"]).remove(0);
     let cause = &post["problems"][0]["causes"][0];
     assert_eq!(cause["new"], true);
-    assert_eq!(follow_post(&db, &cause["command"], "promote"), 1);
+    let promote = cause["command"].as_str().unwrap();
+    let promote = promote.replace("whizbang poison list", "promote");
+    let promoted = Whizbang::new(&db)
+        .args(promote.split(' '))
+        .args(["--reason", "fixed", "--yes", "-o", "json"]);
+    assert_eq!(promoted.run().expect_status(0).json()["summary"]["done"], 1);
 
     assert!(check(&db, &webhook, &["poison"]).is_empty());
     add_poison(REJECTION).await;

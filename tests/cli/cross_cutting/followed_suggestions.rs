@@ -93,10 +93,18 @@ fn assert_was_shown(screen: &Output, step: &str, preview: &Value) {
         assert_eq!(matched, count, "{context}");
     } else if screen.args.starts_with("dlq groups") {
         let lines = preview["data"].as_array().unwrap().iter();
+        // A narrow table counts those below itself, and the step's label mentions them.
+        let mut retried = 0;
+        if text.contains("with any that would be retried") {
+            retried = find_number(r"(\d+) will be retried");
+        }
         for group in lines.filter(|line| line["by"] == "signature") {
             let digits = &group["value"].as_str().unwrap()[..8];
             let shown = find_number(&format!(r"(?m)^(?:\w+ +)?{digits}\w* +(\d+) "));
-            assert!(group["count"].as_u64().unwrap() <= shown, "{context}");
+            assert!(
+                group["count"].as_u64().unwrap() <= shown + retried,
+                "{context}"
+            );
         }
     } else {
         let rows = Regex::new(r"(?m)^(\w+ +)?[0-9a-f]{8}[0-9a-f-]*  ").unwrap();

@@ -168,7 +168,7 @@ fn fill_placeholders(command: &str) -> String {
             None => "",
             Some("check" | "--ack" | "--unack") => "poison",
             Some("--in") => "work",
-            Some("--max-repairs" | "--over") => "3",
+            Some("--canary" | "--max-repairs" | "--over") => "3",
             Some("set") => "unhold",
             Some("--cause") => "transient",
             Some("--group" | "--signature") => "f330e5307ef2f8c2",

@@ -194,9 +194,9 @@ fn a_compensation_says_what_it_cancels_and_what_must_not_run_afterwards() {
     )
     .stdout;
     let shown = run(&demo, &format!("dlq show {}", held.trim()));
-    shown.assert_stdout_contains("Don't replay it, because its saga was compensated");
+    shown.assert_stdout_contains("Don't replay, because the saga was compensated");
     assert!(
-        shown.next_steps()[0].starts_with("dlq give-up"),
+        shown.next_steps()[1].starts_with("dlq give-up"),
         "{shown:?}"
     );
 

@@ -403,7 +403,7 @@ async fn people_see_a_real_error_and_are_warned_about_mixed_verdicts() {
 
 #[suite::test(era(D))]
 async fn errors_with_a_common_stack_are_grouped_as_if_they_were_read_whole(db: TestDatabase) {
-    db.insert(DeadLetter::outbox()).await;
+    db.insert(DeadLetter::outbox().at("-3h")).await;
     db.execute(
         r"ALTER TABLE wh_dead_letters SET (autovacuum_enabled = false), DISABLE TRIGGER USER;
           INSERT INTO wh_dead_letters
@@ -414,7 +414,7 @@ async fn errors_with_a_common_stack_are_grouped_as_if_they_were_read_whole(db: T
                       repeat(E'\n   at Whizbang.Stage.InvokeAsync()', 100)) AS error,
                jsonb_populate_record(d, jsonb_build_object(
                    'dead_letter_id', gen_random_uuid(), 'source_id', gen_random_uuid(),
-                   'dead_lettered_at', now() - n * interval '1 s',
+                   'dead_lettered_at', now() - interval '3 h' - n * interval '1 s',
                    'error_text', error || ', last error: ' || error)) AS copy",
     )
     .await;
@@ -490,6 +490,5 @@ async fn one_hold_is_suggested_for_all_that_a_replay_has_left(db: TestDatabase) 
         command("dlq groups").run_on_terminal(),
     ] {
         assert_eq!(screen.next_steps()[0], "dlq hold --status needs-decision");
-        assert!(!screen.next_steps().iter().any(is_replay), "{screen:#?}");
     }
 }

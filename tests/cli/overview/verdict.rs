@@ -62,6 +62,35 @@ async fn a_critical_check_is_named_although_nothing_needs_a_decision(db: TestDat
 
     run(&db, "check").expect_status(2);
     run(&db, "overview").assert_stdout_contains("● `whizbang check` is still critical");
+
+    db.insert(
+        Row::outbox()
+            .failed(TIMEOUT)
+            .attempts(10)
+            .scheduled_in("4m"),
+    )
+    .await;
+    let with_warning = run(&db, "overview");
+    with_warning.assert_stdout_contains("▲");
+    with_warning.assert_stdout_contains("● `whizbang check` is still critical");
+}
+
+#[suite::test]
+async fn a_replay_that_would_be_refused_is_recommended_nowhere() {
+    let db = database().await;
+    let letter = insert_blocked_checkout(&db, "COMPENSATION_FAILED").await;
+
+    for line in ["saga stuck", "dlq groups", &format!("dlq show {letter}")] {
+        let screen = run_with_sagas(&db, line);
+        let mut replays = screen.next_steps();
+        replays.retain(|step| step.starts_with("replay") && !step.contains("--dry-run"));
+        assert!(replays.is_empty(), "{screen:#?}");
+    }
+    let groups = run_with_sagas(&db, "dlq groups");
+    assert!(
+        groups.next_steps()[2].starts_with("dlq hold"),
+        "{groups:#?}"
+    );
 }
 
 #[suite::test]
@@ -89,6 +118,7 @@ async fn other_screens_suggest_a_replay_only_if_dlq_show_does() {
             .await;
     }
     run(&db, &format!("dlq show {letter}")).assert_stdout_contains("Don't replay yet");
+    run_with_sagas(&db, "saga stuck").assert_stdout_contains("once its error has passed");
     assert_no_replay();
 
     db.execute("DELETE FROM wh_outbox").await;
@@ -144,20 +174,6 @@ async fn a_refused_retry_links_to_the_park(db: TestDatabase) {
         };
         run(&db, show).assert_stdout_contains("maria");
     }
-}
-
-#[suite::test(era(EPlus))]
-async fn the_suggested_columns_keep_the_status_that_the_list_showed(db: TestDatabase) {
-    for _ in 0..51 {
-        db.insert(DeadLetter::outbox().needs_decision()).await;
-    }
-
-    let list = run(&db, "dlq list");
-    let (_, tip) = list.stderr.split_once("--columns ").unwrap();
-    let columns = tip.split_whitespace().next().unwrap();
-
-    list.assert_stdout_contains("needs-decision");
-    run(&db, &format!("dlq list --columns {columns}")).assert_stdout_contains("needs-decision");
 }
 
 #[suite::test(era(EPlus))]

@@ -90,7 +90,7 @@ async fn a_projection_is_never_allowed_to_be_late(db: TestDatabase) {
 }
 
 #[suite::test(era(EPlus))]
-async fn the_prompt_says_who_knows_and_is_not_suggested_again(db: TestDatabase) {
+async fn the_prompt_says_who_knows_and_is_not_recommended_again(db: TestDatabase) {
     let mut screens = Screens::new();
     let timeout = |name| letter(name).error("TimeoutException: no answer").at("-1h");
     for name in ["SendReceipt", "CapturePayment"] {
@@ -112,12 +112,16 @@ async fn the_prompt_says_who_knows_and_is_not_suggested_again(db: TestDatabase) 
     assert_eq!(requeued_types(&db).await.len(), 6);
 
     let groups = Whizbang::new(&db).args(["dlq", "groups"]).run();
-    assert!(!groups.stderr.contains("whizbang replay"), "{groups:#?}");
+    assert!(
+        groups.next_steps()[0].starts_with("dlq hold"),
+        "{groups:#?}"
+    );
     screens.add_stderr(&groups);
 
-    // Nobody has decided about a later failure with the same error.
+    // One dead letter that may arrive late is reason enough for another replay.
     db.insert(timeout("SendReceipt")).await;
-    let groups = Whizbang::new(&db).args(["dlq", "groups"]).run();
+    let groups = Whizbang::new(&db).config(RECEIPTS).args(["dlq", "groups"]);
+    let groups = groups.run();
     assert!(groups.next_steps()[0].starts_with("replay"), "{groups:#?}");
 }
 

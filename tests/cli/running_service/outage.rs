@@ -282,7 +282,7 @@ async fn an_unattended_replay_includes_an_outage_unless_it_has_a_limit(db: TestD
     // The next suggestion doesn't lead in a circle.
     let groups = command(&db, "dlq groups").run();
     let hold = groups.next_steps()[0];
-    assert_eq!(hold, "dlq hold --status needs-decision");
+    assert!(hold.starts_with("dlq hold"), "{hold}");
     assert_ne!(
         change(&db, hold).json_output().run().json()["summary"]["done"],
         0

@@ -68,6 +68,11 @@ impl ReplayPreview {
         }
     }
 
+    /// The most decisive hazard.
+    pub fn hazard(&self) -> Option<Hazard> {
+        self.hazards.first().copied()
+    }
+
     /// Whether a prompt could allow the replay, by asking about order.
     pub fn is_only_order_unknown(&self) -> bool {
         self.hazards.iter().eq([&Hazard::OrderUnknown])

@@ -2,10 +2,15 @@
 //! which it is recommended, and then the steps for the largest group that remains. No command
 //! selects a group that isn't shown, except for the hold of all that the headline counts.
 
+use std::collections::BTreeMap;
+
+use uuid::Uuid;
+
 use super::ErrorLine;
 use crate::base::ids::IdSpace;
 use crate::changes::consent::requirements::MAX_UNATTENDED_ITEMS;
 use crate::changes::engine::bulk::pace::{MAX_REPLAY_WITHOUT_CANARY, SUGGESTED_CANARY};
+use crate::changes::verbs::replay::{ReplayPreview, preview_replays};
 use crate::domain::advice::{Hazard, LetterAction, LetterAdvice, LetterSituation, advise};
 use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::judgement::ErrorCause;
@@ -15,14 +20,15 @@ use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{InService, NextStep};
 use crate::session::context::Context;
-use crate::store::ReadTx;
-use crate::store::operator::declined;
-use crate::store::service::dead_letters::groups::SignatureGroup;
+use crate::store::service::dead_letters::groups::{MAX_NEWEST_IDS, SignatureGroup};
 
 type Step = (SuggestedCommand, String);
 
 /// The canary for an unknown error. Each of its messages may use up all of its attempts again.
 const TRIAL_SIZE: i64 = 5;
+
+/// Says why a command selects more dead letters than need a decision.
+const WITH_RETRIED: &str = ", with any that would be retried";
 
 /// The members of a group that have one cause, with the advice about them.
 struct GroupPart<'a> {
@@ -33,7 +39,27 @@ struct GroupPart<'a> {
     advice: LetterAdvice,
 }
 
-impl GroupPart<'_> {
+impl<'a> GroupPart<'a> {
+    fn new(
+        (line, group): (&'a ErrorLine, &'a SignatureGroup),
+        (cause, count): (ErrorCause, i64),
+        hazard: Option<Hazard>,
+    ) -> Option<Self> {
+        let advice = advise(LetterSituation {
+            status: DeadLetterStatus::NeedsDecision,
+            cause,
+            activity: line.activity(),
+            hazard: hazard.or_else(|| Hazard::of_error(group.error.as_deref()?)),
+        })?;
+        Some(Self {
+            line,
+            group,
+            cause,
+            count,
+            advice,
+        })
+    }
+
     fn is_whole_group(&self) -> bool {
         self.count == self.group.count
     }
@@ -101,52 +127,70 @@ impl<'a> GroupAdvisor<'a> {
 
     /// Advises on the groups that need a decision, the largest first.
     async fn advise_on_parts(&self, context: &mut Context<'_>) -> Vec<GroupPart<'a>> {
+        let parts = self.split_groups(&BTreeMap::new());
+
+        // Otherwise a replay that is always refused would be suggested again and again. A group
+        // that is too large to preview probably has some members that are ready.
+        let mut letters = Vec::new();
+        let would_run =
+            |part: &&GroupPart<'_>| part.advice.recommends_replay() || part.advice.has_trial();
+        for part in parts.iter().filter(would_run) {
+            let ids = &part.group.newest_ids;
+            if letters.len() as i64 + part.group.count <= MAX_NEWEST_IDS as i64 {
+                letters.extend(ids.iter().map(|id| (self.service.clone(), *id)));
+            } else if part.advice.has_trial() {
+                letters.push((self.service.clone(), part.group.sample_id));
+            }
+        }
+        letters.sort_unstable();
+        letters.dedup();
+
+        let previews = preview_replays(context, &letters).await;
+        self.split_groups(&previews.unwrap_or_default())
+    }
+
+    fn split_groups(&self, previews: &BTreeMap<Uuid, ReplayPreview>) -> Vec<GroupPart<'a>> {
+        let is_any_ready = previews.values().any(|preview| preview.is_replayable);
+        let find_hazard = |id: &Uuid| previews.get(id)?.hazard();
+        let follows = |id: &Uuid| previews.get(id).is_some_and(|it| it.follows_dead_letter);
+
         let mut parts = Vec::new();
         for &(line, group) in self.groups.iter().filter(|(_, it)| it.needs_decision > 0) {
-            for (cause, count) in group.causes() {
-                let mut situation = LetterSituation {
-                    status: DeadLetterStatus::NeedsDecision,
-                    cause,
-                    activity: line.activity(),
-                    hazard: group.error.as_deref().and_then(Hazard::of_error),
-                };
-                if advise(situation).is_some_and(|advice| advice.recommends_replay())
-                    && self.was_declined(context, group).await
-                {
-                    situation.hazard = Some(Hazard::OrderUnknown);
-                }
+            let ids = &group.newest_ids;
+            // Its members may only wait for those of another group in the same replay.
+            let hazard = if is_any_ready && ids.iter().all(follows) {
+                None
+            } else {
+                Hazard::of_all(ids.iter().map(find_hazard))
+            };
+            let newest = &group.sample_id;
+            let newest_hazard = find_hazard(newest).filter(|_| !follows(newest));
 
-                parts.extend(advise(situation).map(|advice| GroupPart {
-                    line,
-                    group,
-                    cause,
-                    count,
-                    advice,
-                }));
+            for cause in group.causes() {
+                let part = |hazard| GroupPart::new((line, group), cause, hazard);
+                parts.extend(match part(hazard) {
+                    // If the newest has failed again, it has answered what a trial would ask.
+                    Some(it) if it.advice.has_trial() => part(hazard.or(newest_hazard)),
+                    other => other,
+                });
             }
         }
         parts
-    }
-
-    /// Whether a replay would only ask about order again, after someone has already said no.
-    async fn was_declined(&self, context: &mut Context<'_>, group: &SignatureGroup) -> bool {
-        // Without the audit log, the suggestions are those for a first look.
-        let read = async |tx: &mut ReadTx<'_>| {
-            Ok(tx.capabilities().operations_readable
-                && declined::were_all_declined(tx, group.newest_ids.clone()).await?)
-        };
-        let result = context.store.read_service(&self.service, read).await;
-        result.unwrap_or_default()
     }
 
     fn list_steps(&self, context: &Context<'_>, parts: &[GroupPart<'_>]) -> Vec<Step> {
         let (transient, others): (Vec<_>, Vec<_>) = parts.iter().partition(|part| {
             part.cause == ErrorCause::Transient && part.advice.recommends_replay()
         });
-        // A group that can only wait has no step that would make the list shorter.
-        let subject = others
-            .iter()
-            .min_by_key(|part| (!part.advice.recommends_replay(), !part.advice.allows_hold()));
+        // Prefer what may still run. A group that can only wait has no step that shortens the list.
+        let subject = others.iter().min_by_key(|part| {
+            let is_lasting = part.cause != ErrorCause::Transient;
+            (
+                !part.advice.recommends_replay(),
+                !part.advice.allows_hold(),
+                is_lasting,
+            )
+        });
         let Some(subject) = subject.or(transient.first()) else {
             return Vec::from_iter(self.groups.first().map(|(line, it)| show(line, it)));
         };
@@ -187,7 +231,9 @@ impl<'a> GroupAdvisor<'a> {
             .with(FilterFlag::Status, [StatusFilter::NEEDS_DECISION]);
 
         Some(match action {
-            LetterAction::Replay | LetterAction::Try if self.would_end_holds(&[part]) => {
+            LetterAction::Replay | LetterAction::Try | LetterAction::DecideOnOrder
+                if self.would_end_holds(&[part]) =>
+            {
                 return None;
             }
             LetterAction::Try if part.count > 1 => {
@@ -200,20 +246,22 @@ impl<'a> GroupAdvisor<'a> {
                 replay(context, &selection, part.count),
                 "replay those whose error has passed".to_owned(),
             ),
-            LetterAction::DecideOnOrder => (
-                command!("dlq histogram{to_decide} --by type"),
-                "list their types, to ask the receiving teams".to_owned(),
+            LetterAction::DecideOnOrder if context.console.is_interactive() => (
+                replay(context, &selection, part.count),
+                "see which types may arrive late, and decide".to_owned(),
+            ),
+            LetterAction::DecideOnOrder | LetterAction::Preview => (
+                command!("replay{selection} --dry-run"),
+                "see what a replay needs".to_owned(),
             ),
             // Another attempt by the service would fail too, so the hold prevents it.
             LetterAction::Hold { until }
-                if part.cause == ErrorCause::NeedsAFix
-                    && part.group.needs_decision < part.group.count
-                    && self.table.is_count_exact =>
+                if part.cause == ErrorCause::NeedsAFix && self.has_retried_members(part.group) =>
             {
                 let undecided = selection.with(FilterFlag::Status, [StatusFilter::Undecided]);
                 (
                     command!("dlq hold{undecided}{limit}"),
-                    format!("hold those until {until}, with any that would be retried"),
+                    format!("hold those until {until}{WITH_RETRIED}"),
                 )
             }
             LetterAction::Hold { until } => (
@@ -246,13 +294,22 @@ impl<'a> GroupAdvisor<'a> {
             self.select(parts)
         };
 
-        let purpose = if are_all {
-            "replay the transient ones"
-        } else {
-            "replay the transient ones that are ready"
-        };
+        let mut purpose = "replay the transient ones".to_owned();
+        if !are_all {
+            purpose += " that are ready";
+        }
+        if parts
+            .iter()
+            .any(|part| self.has_retried_members(part.group))
+        {
+            purpose += WITH_RETRIED;
+        }
         let count = parts.iter().map(|part| part.count).sum();
-        Some((replay(context, &selection, count), purpose.to_owned()))
+        Some((replay(context, &selection, count), purpose))
+    }
+
+    fn has_retried_members(&self, group: &SignatureGroup) -> bool {
+        self.table.is_count_exact && group.needs_decision < group.count
     }
 
     /// Whether a replay with the typed filter could end the holds of colleagues.

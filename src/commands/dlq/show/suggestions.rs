@@ -47,9 +47,10 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
 fn to_step(details: &DeadLetterDetails, action: LetterAction, can_prompt: bool) -> Option<Step> {
     let id = details.letter().dead_letter_id;
     Some(match action {
-        LetterAction::Replay | LetterAction::Try | LetterAction::DecideOnOrder => {
-            replay_step(details, can_prompt)?
-        }
+        LetterAction::Replay
+        | LetterAction::Try
+        | LetterAction::Preview
+        | LetterAction::DecideOnOrder => replay_step(details, can_prompt)?,
         LetterAction::Hold { until } => {
             (command!("dlq hold {id}"), format!("hold it until {until}"))
         }

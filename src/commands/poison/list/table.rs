@@ -171,7 +171,7 @@ impl PoisonTotals {
     /// Warns that dead-lettering changes the order of a stream.
     pub fn describe_overtaking(&self) -> Option<String> {
         let warning = "Once an outbox message is dead-lettered, the rest of its stream runs \
-                       without it. `park` prevents that.";
+                       without it. If it needs a fix, `park` keeps the order.";
         self.may_be_overtaken.then(|| warning.to_owned())
     }
 

@@ -167,7 +167,10 @@ impl SelectionFacts {
                 LetterAction::Hold { .. } => Some(ActionKey::Pause),
                 LetterAction::GiveUp { .. } => Some(ActionKey::Abandon),
                 // The later steps depend on what a person finds out.
-                LetterAction::Inspect | LetterAction::Try | LetterAction::DecideOnOrder => None,
+                LetterAction::Inspect
+                | LetterAction::Try
+                | LetterAction::Preview
+                | LetterAction::DecideOnOrder => None,
             })
             .collect()
     }

@@ -162,8 +162,7 @@ async fn add_previews(
     Ok(())
 }
 
-/// Finds what stands in the way of all `total` items. If that differs, it is the least decisive
-/// hazard, because the advice has to suit each of them.
+/// Finds what stands in the way of all `total` items.
 fn find_hazard(preview: &Preview, total: u64) -> Option<Hazard> {
     if preview.member_count < total || preview.ready_if_confirmed() > preview.offer.count {
         None
@@ -171,7 +170,7 @@ fn find_hazard(preview: &Preview, total: u64) -> Option<Hazard> {
         Some(Hazard::OrderUnknown)
     } else {
         let of_item = |item: &ItemOutcome| item.objections.iter().map(Hazard::of_objection).min();
-        preview.items.iter().filter_map(of_item).max()
+        Hazard::of_all(preview.items.iter().map(of_item))
     }
 }
 

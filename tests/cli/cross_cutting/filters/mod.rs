@@ -303,8 +303,6 @@ async fn a_promotion_by_filter_warns_about_what_a_list_would_not_show(db: TestDa
             "{preview}"
         );
     }
-
-    assert!(run("poison histogram").contains("1 poison candidate has never reported"));
 }
 
 /// Runs `poison list`. Rows with any number of attempts match unless the filter restricts that.

@@ -98,7 +98,7 @@ async fn a_suggestion_selects_only_those_that_need_a_decision(db: TestDatabase) 
     db.insert(declined()).await;
 
     let groups = run(&db, "dlq groups");
-    change(&db, ME, groups.next_steps()[0]).expect_status(0);
+    change(&db, ME, groups.next_steps()[1]).expect_status(0);
 
     let given_up = "SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 4";
     assert_eq!(db.scalar::<i64>(given_up).await, 1);

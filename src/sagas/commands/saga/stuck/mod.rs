@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use serde_json::json;
+use uuid::Uuid;
 
 use self::screen::{LastProbes, StuckTotals, TABLE};
 use super::columns::unreadable_values_cell;
@@ -17,11 +18,9 @@ use super::pages::{PageCollector, SagaSortKey};
 use super::short_ids::SagaIdCollector;
 use super::sources::{self, SagaFlags, SagaSource};
 use crate::base::text::counted;
-use crate::domain::advice::{LetterSituation, advise};
-use crate::domain::dead_letter_status::DeadLetterStatus;
+use crate::changes::verbs::replay::preview_replays;
+use crate::domain::advice::LetterAction;
 use crate::domain::invariant::RepairPolicy;
-use crate::domain::judgement::ErrorCause;
-use crate::domain::saga::activity::{SagaMessage, SagaMessageState};
 use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::stuck::{SagaJudgement, StuckCriterion};
 use crate::domain::saga::{Saga, SagaDefinition, SagaKey, SagaStatus, library};
@@ -35,7 +34,6 @@ use crate::sagas::needs;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::repairs;
-use crate::store::service::recent_errors;
 
 /// How many dead letters fit into a suggested command.
 const MAX_SUGGESTED_IDS: usize = 5;
@@ -223,28 +221,41 @@ async fn suggest_replay(
     page: &[&mut StuckSaga],
 ) -> Result<Option<NextStep>> {
     let needs = page.iter().filter_map(|row| row.need.as_ref());
-    let letters: Vec<&SagaMessage> = needs
-        .filter_map(|need| need.message.as_ref())
-        .filter(|message| message.state == SagaMessageState::Undecided)
+    let candidates: Vec<(&SagaNeed, Uuid)> = needs
+        .filter(|need| {
+            need.advise_on_replay(None)
+                .is_some_and(|it| it.recommends_replay())
+        })
+        .filter_map(|need| Some((need, need.message_id()?)))
+        .take(MAX_SUGGESTED_IDS)
         .collect();
-    if letters.is_empty() || !context.console.layout().is_human_readable() {
+    if candidates.is_empty() || !context.console.layout().is_human_readable() {
         return Ok(None);
     }
 
-    let recent = context.store.read(recent_errors::fetch).await?;
-    let is_ready = |letter: &&SagaMessage| {
-        let advice = advise(LetterSituation {
-            status: DeadLetterStatus::NeedsDecision,
-            cause: letter.cause.unwrap_or(ErrorCause::Unknown),
-            activity: recent.activity(letter.signature),
-            hazard: None,
+    let read = async |tx: &mut ReadTx<'_>| Ok(tx.capabilities().service.clone());
+    let service = context.store.read(read).await?;
+    let letters = Vec::from_iter(candidates.iter().map(|(_, id)| (service.clone(), *id)));
+    let previews = preview_replays(context, &letters).await?;
+
+    let replay_step = |action, purpose| {
+        let advised = candidates.iter().filter(|(need, id)| {
+            let preview = previews.get(id);
+            let advice = preview.and_then(|it| need.advise_on_replay(it.hazard()));
+            advice.is_some_and(|advice| advice.actions.contains(&action))
         });
-        advice.is_some_and(|advice| advice.recommends_replay())
+        let ids = Vec::from_iter(advised.map(|(_, id)| id.to_string())).join(" ");
+        (!ids.is_empty()).then(|| NextStep::new(&command!("replay {ids}"), purpose))
     };
-    let ready = letters.into_iter().filter(is_ready).take(MAX_SUGGESTED_IDS);
-    let ids = Vec::from_iter(ready.map(|letter| letter.id().to_string())).join(" ");
-    Ok((!ids.is_empty())
-        .then(|| NextStep::new(&command!("replay {ids}"), "replay what blocks them")))
+    let ready = replay_step(LetterAction::Replay, "replay what blocks them");
+    // Only a prompt can ask about order.
+    if ready.is_some() || !context.console.is_interactive() {
+        return Ok(ready);
+    }
+    Ok(replay_step(
+        LetterAction::DecideOnOrder,
+        "replay what blocks them, if it may be late",
+    ))
 }
 
 /// Suggests the first saga that nobody has postponed, the replays that sagas need, and `reconcile`
@@ -254,14 +265,16 @@ fn suggest_for_page(
     definitions: &[SagaDefinition],
     replay: Option<NextStep>,
 ) -> Vec<NextStep> {
-    // Of the postponed sagas, a failed compensation may still be refunded. Those that wait for a
-    // fix leave the least to do.
+    // A failed compensation may still be refunded. Of the postponed sagas, those that wait for a fix
+    // leave the least to do.
     let first = page.iter().min_by_key(|row| {
         let postponed = row.need.as_ref().filter(|need| need.is_postponed());
-        postponed.map(|need| {
-            let is_refund_owed = need.status == SagaStatus::CompensationFailed;
-            (!is_refund_owed, need.kind == NeedKind::Fix)
-        })
+        let status = row.need.as_ref().map_or(row.status, |need| need.status);
+        (
+            postponed.is_some(),
+            status != SagaStatus::CompensationFailed,
+            postponed.is_some_and(|need| need.kind == NeedKind::Fix),
+        )
     });
     let mut steps = Vec::from_iter(first.map(|row| {
         let show = command!("saga show {}", quote(&row.saga.saga_id));
@@ -281,7 +294,13 @@ fn suggest_for_page(
         };
         if is_automatic && page.iter().any(may_be_repaired) {
             let reconcile = command!("reconcile {}", quote(&definition.name));
-            steps.push(NextStep::new(&reconcile, "see which to repair"));
+            // `saga show` would only lead there too.
+            let position = if first.is_some_and(may_be_repaired) {
+                0
+            } else {
+                steps.len()
+            };
+            steps.insert(position, NextStep::new(&reconcile, "see which to repair"));
         }
     }
     steps

@@ -20,11 +20,7 @@ pub(super) fn key_entries(input: &DetailsInput<'_>) -> Vec<Entry> {
     };
 
     let recommended = board.recommended_key(selection);
-    let would_fail_again = matches!(
-        facts.cause(),
-        Some(cause @ (ErrorCause::NeedsAFix | ErrorCause::Rejected))
-            if !facts.activity().favors_replay(cause)
-    );
+    let needs_fix = facts.cause() == Some(ErrorCause::NeedsAFix) && !facts.activity().has_passed();
     let mut previews = Vec::from_iter(&facts.previews);
     previews.sort_by_key(|(key, preview)| (Some(**key) != recommended, !preview.works()));
 
@@ -43,7 +39,7 @@ pub(super) fn key_entries(input: &DetailsInput<'_>) -> Vec<Entry> {
         let explanation = preview.explanation();
         let effect = if !preview.works() {
             Text::muted(format!("Not possible. {explanation}"))
-        } else if *key == ActionKey::Run && would_fail_again {
+        } else if *key == ActionKey::Run && needs_fix {
             format!("Do this only after a fix. {explanation}").into()
         } else {
             explanation.into()
