@@ -196,7 +196,7 @@ async fn show_says_which_ids_are_unknown_and_does_the_rest(db: TestDatabase) {
 
 #[suite::test(each_era(B, C, D, S, EPlus))]
 async fn copies_in_other_schemas_are_named(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::C]);
+    let mut screens = Screens::changing_in(&[Era::C, Era::S]);
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let show = || {
         data_rows(
