@@ -177,7 +177,11 @@ async fn an_edited_original_is_refused_and_names_its_copy(db: TestDatabase) {
         for flag in ["", " --override-disposition"] {
             let refusal = change(&db, ME, &format!("{verb} {original}{flag}")).expect_status(6);
             refusal.assert_stdout_contains(&copy);
-            assert!(!refusal.stdout.contains("to allow this"), "{refusal:?}");
+            // An older service's retry is also refused as lossy, and that flag can't run it twice.
+            let text = refusal
+                .stdout
+                .replace("Use --allow-lossy to allow this", "");
+            assert!(!text.contains("to allow this"), "{refusal:?}");
         }
 
         let by_filter = format!("{verb} --status given-up --override-disposition --again");
