@@ -395,8 +395,9 @@ async fn a_large_import_is_one_operation_of_several_chunks(db: TestDatabase) {
 
 #[suite::test(any_era)]
 async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
+    // An older service's retry would damage them, so it would refuse any that it retries.
     for _ in 0..60 {
-        db.insert(DeadLetter::outbox()).await;
+        db.insert(DeadLetter::outbox().on_hold()).await;
     }
 
     let lines = export(&db);
