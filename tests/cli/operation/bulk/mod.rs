@@ -25,14 +25,24 @@ use crate::support::worker::{RowOutcome, Worker};
 
 /// Inserts `count` dead letters across 20 streams. Their messages are events, so their order is
 /// known.
+///
+/// The ids of the copies look random but are the same in every run, because they decide the order
+/// of rows on screens.
 async fn insert_dead_letters(db: &TestDatabase, count: usize) {
     let template = db
         .insert(DeadLetter::outbox().message_type("Bulk.Placed"))
         .await;
+    let id = |kind| {
+        let hash = format!("md5('{kind}' || g + (SELECT count(*) FROM wh_dead_letters))");
+        format!("overlay(overlay({hash} PLACING '4' FROM 13) PLACING '8' FROM 17)::uuid")
+    };
+    let letter_id = id("letter");
+    let message_id = id("message");
+
     db.execute(&format!(
         "INSERT INTO wh_dead_letters
          SELECT (jsonb_populate_record(d, jsonb_build_object(
-             'dead_letter_id', gen_random_uuid(), 'source_id', gen_random_uuid(),
+             'dead_letter_id', {letter_id}, 'source_id', {message_id},
              'stream_id', ('00000000-0000-4000-8000-' || lpad((g % 20)::text, 12, '0'))))).*
          FROM wh_dead_letters AS d, generate_series(2, {count}) AS g
            WHERE d.dead_letter_id = '{template}'"

@@ -161,8 +161,8 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
     screens.add(&run("show", 0));
 
     let mut worker = Worker::start(&db).await;
-    let first = "SELECT message_id FROM wh_outbox ORDER BY message_id LIMIT 1";
-    let kept: Uuid = db.scalar(first).await;
+    let last = "SELECT message_id FROM wh_outbox ORDER BY stream_id DESC LIMIT 1";
+    let kept: Uuid = db.scalar(last).await;
     let handle = |id| {
         if id == kept {
             RowOutcome::Kept
