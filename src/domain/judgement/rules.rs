@@ -379,10 +379,10 @@ fn check_repeated(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Ve
     Some((Verdict::Quarantine, why))
 }
 
-fn check_no_outcome(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
+fn check_no_outcome(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
     let reported_nothing = case.error.is_none()
         && case.reason.is_none_or(|reason| reason == Reason::UNKNOWN)
-        && !case.is_dead_lettered;
+        && case.attempts_used_up(limits);
     let has_lost_lease = case.reason == Some(Reason::LEASE_EXPIRED)
         || case.find_phrase(phrases::NO_OUTCOME).is_some();
 

@@ -374,6 +374,24 @@ fn a_message_that_has_not_failed_is_not_judged() {
 }
 
 #[test]
+fn a_message_that_never_reported_an_outcome_needs_a_check_as_a_dead_letter_too() {
+    let promoted = FailureCase {
+        attempts: Some(16),
+        reason: Some(FailureReason::UNKNOWN),
+        is_dead_lettered: true,
+        ..FailureCase::from_error(None, NOW)
+    };
+    assert_decision(&promoted, Verdict::Probe, "no-outcome");
+
+    // The service gives its own dead letters a reason, and may have dropped their error.
+    let by_service = FailureCase {
+        reason: Some(FailureReason::MAX_ATTEMPTS_EXCEEDED),
+        ..promoted
+    };
+    assert_decision(&by_service, Verdict::Page, "unknown");
+}
+
+#[test]
 fn the_same_error_is_counted_over_the_incarnations_of_a_message() {
     let judge = Judge::default();
     let text = error_with_status(400);
