@@ -145,7 +145,7 @@ pub fn advise_on_lane(
         Some(LaneStep {
             action,
             command: inputs.command_for(action, &remedies)?,
-            purpose: inputs.purpose_of(action, situation),
+            purpose: inputs.purpose_of(action, situation, class.map(|class| class.cause)),
         })
     });
     let wait = remedies.first().filter(|best| best.kind == Wait);
@@ -281,7 +281,12 @@ impl RemedyInputs<'_> {
         }
     }
 
-    fn purpose_of(&self, action: LaneAction, situation: LaneSituation) -> &'static str {
+    fn purpose_of(
+        &self,
+        action: LaneAction,
+        situation: LaneSituation,
+        error_cause: Option<ErrorCause>,
+    ) -> &'static str {
         use LaneSituation::{
             ColleaguesPark, LosingMessages, LostPark, OrderAtRisk, OutOfQueue, RunsOnlyOnce,
             Scheduled,
@@ -308,6 +313,9 @@ impl RemedyInputs<'_> {
                 "risk running it twice"
             }
             (Apply(Retry), _) if self.is_leased_to_live_instance() => "take it from its instance",
+            (Apply(Retry), _) if error_cause == Some(ErrorCause::CheckFirst) => {
+                "run it again, if it had no effect"
+            }
             (Apply(Retry), _) if self.keeps_failing() || self.lane.standstill.is_some() => {
                 "retry it once the problem is fixed"
             }

@@ -2,19 +2,19 @@
 
 use uuid::Uuid;
 
-use super::LaneAdvice;
+use super::{LaneAction, LaneAdvice, RemedyKind};
 use crate::base::instant::Instant;
 use crate::domain::diagnosis::tests::{
     GONE, circumstances, lane_facts, minutes_ago, minutes_ahead, modified, row, waiting,
 };
 use crate::domain::diagnosis::{LaneCounts, ParkedBy, RowFacts, advise_on_lane, diagnose};
-use crate::domain::judgement::{ErrorCause, ErrorClass, Verdict};
+use crate::domain::judgement::{ErrorClass, Verdict};
 use crate::domain::status::MessageStatus;
 use crate::domain::tables::WorkTable::{self, Inbox, Outbox, Perspective};
 
 use self::Fact::{
-    Alone, AtMostOnce, ByColleague, ByReader, InstanceGone, Later, NeedsAFix, OutOfAttempts,
-    ParkWasLost, Parked, Rejected, Untried,
+    Alone, AtMostOnce, ByColleague, ByReader, InstanceGone, Later, MayHaveRun, NeedsAFix,
+    OutOfAttempts, ParkWasLost, Parked, Rejected, Untried,
 };
 
 /// What distinguishes a case from a message that has failed, is due and has a follower.
@@ -31,6 +31,7 @@ enum Fact {
     OutOfAttempts,
     InstanceGone,
     NeedsAFix,
+    MayHaveRun,
     Rejected,
 }
 
@@ -67,7 +68,7 @@ fn apply(fact: Fact, head: &mut RowFacts) {
                          text='NOT_FOUND - no exchange', classId=60, methodId=40";
             head.row.error = Some(error.to_owned());
         }
-        Alone | NeedsAFix => {}
+        Alone | NeedsAFix | MayHaveRun => {}
     }
 }
 
@@ -86,9 +87,14 @@ fn advise(table: WorkTable, case: &[Fact]) -> LaneAdvice {
         followers: Some(has_follower.into()),
         ..waiting(1 + i64::from(has_follower))
     };
-    let class = case.contains(&NeedsAFix).then_some(ErrorClass {
-        verdict: Verdict::Quarantine,
-        cause: ErrorCause::NeedsAFix,
+    let verdict = case.iter().find_map(|fact| match fact {
+        NeedsAFix => Some(Verdict::Quarantine),
+        MayHaveRun => Some(Verdict::Probe),
+        _ => None,
+    });
+    let class = verdict.map(|verdict| ErrorClass {
+        verdict,
+        cause: verdict.into(),
     });
 
     let lane = diagnose(lane_facts(table, rows, counts), &circumstances());
@@ -149,5 +155,18 @@ fn no_remedy_gives_up_a_parked_message() {
         for command in remedies.into_iter().filter_map(|remedy| remedy.command) {
             assert!(!command.contains("--give-up"), "{case:?}: {command}");
         }
+    }
+}
+
+#[test]
+fn the_retry_of_a_message_that_may_have_run_has_a_condition() {
+    for case in [&[Later][..], &[Parked], &[InstanceGone, OutOfAttempts]] {
+        let steps = advise(Inbox, &[case, &[MayHaveRun]].concat()).steps;
+        let is_retry = |action| action == LaneAction::Apply(RemedyKind::Retry);
+        let retry = steps.iter().find(|step| is_retry(step.action)).unwrap();
+        assert_eq!(
+            retry.purpose, "run it again, if it had no effect",
+            "{case:?}"
+        );
     }
 }
