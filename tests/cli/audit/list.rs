@@ -94,6 +94,21 @@ async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
     assert_eq!(audit(&db, &["list", "--action", "explode"]).status, 2);
 }
 
+#[suite::test(era(S))]
+async fn the_suggestion_to_list_everything_keeps_the_filter(db: TestDatabase) {
+    let letter = db.insert(DeadLetter::outbox()).await;
+    change_dead_letter(&db, "hold", letter, &[]);
+
+    let filter = ["--since", "1h", "--until", "0s", "--actor", "*@*"];
+    let list = audit(
+        &db,
+        &[&["list"], &filter[..], &["--ticket", "INC 7"]].concat(),
+    );
+    list.expect_status(0).assert_stderr_contains(
+        "audit list --since 1h --until 0s --actor '*@*' --ticket 'INC 7' --all",
+    );
+}
+
 #[suite::test(any_era)]
 async fn a_list_shows_what_was_undone(db: TestDatabase) {
     let mut screens = Screens::new();

@@ -25,7 +25,7 @@ use crate::domain::scope::ServiceScope;
 use crate::domain::sort_order::{TimeOrder, TimePosition};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::time::parse_bound;
-use crate::invocation::suggest::command;
+use crate::invocation::suggest::{command, quote};
 use crate::output::format::{Cell, ColumnSelection, InService, ReportKind, ReportShape, fields};
 use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::view_log;
@@ -95,9 +95,26 @@ struct AuditFilterArgs {
     all: bool,
 }
 
+impl AuditFilterArgs {
+    /// Formats the conditions that don't already include steps and idle runs, as they were typed.
+    fn to_suggestion(&self) -> String {
+        let ticket = self.ticket.as_ref().map(Glob::to_string);
+        [
+            ("--since", &self.since),
+            ("--until", &self.until),
+            ("--actor", &self.actor),
+            ("--ticket", &ticket),
+        ]
+        .into_iter()
+        .filter_map(|(flag, value)| Some(format!(" {flag} {}", quote(value.as_deref()?))))
+        .collect()
+    }
+}
+
 impl AuditListArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let flags = self.filter;
+        let list_all = command!("audit list{} --all", flags.to_suggestion());
         let actor = flags.actor.map(|glob| glob.parse()).transpose();
         let is_specific =
             flags.target.is_some() || !flags.actions.is_empty() || !flags.states.is_empty();
@@ -124,7 +141,6 @@ impl AuditListArgs {
             context.suggest(&command!("audit show {id}"), "see the details");
         }
         if hides_idle {
-            let list_all = command!("audit list --all");
             context.suggest(&list_all, "include steps and idle runs");
         }
         Ok(status)
