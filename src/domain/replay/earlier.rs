@@ -47,6 +47,8 @@ pub struct StreamDeadLetter {
     pub dead_lettered_at: Instant,
     /// The service will requeue the message at its next scan.
     pub is_being_recovered: bool,
+    /// Someone has put it on hold. It is false for those that the change is about.
+    pub is_on_hold: bool,
 }
 
 impl StreamDeadLetter {
@@ -198,6 +200,8 @@ impl DeadLetterQueues {
             Some(missing) => {
                 let advice = if missing.is_being_recovered {
                     "Try again once the service has requeued that one."
+                } else if missing.is_on_hold {
+                    "That one is on hold, so find out why before you requeue it."
                 } else if earlier.any(|other| !batch.contains_key(&other.dead_letter_id)) {
                     "Requeue the earlier ones too, or give them up."
                 } else {
@@ -292,6 +296,7 @@ mod tests {
             was_stored: false,
             dead_lettered_at: Instant::Infinity,
             is_being_recovered: false,
+            is_on_hold: false,
         }
     }
 

@@ -195,6 +195,7 @@ async fn show_promises_no_replay_that_an_earlier_hold_would_stop(db: TestDatabas
     let show = Whizbang::new(&db).args(["dlq", "show", &second.to_string()]);
     let show = show.run().expect_status(0);
     show.assert_stdout_contains(&first.to_string());
+    assert!(!show.stdout.contains("give it up"), "{show:?}");
     Screens::new().add(&show);
 }
 

@@ -58,6 +58,7 @@ struct StreamLetterRow {
     failure_reason: i32,
     recovery_attempts: i32,
     is_due: bool,
+    is_on_hold: bool,
 }
 
 impl StreamLetterRow {
@@ -89,6 +90,7 @@ impl StreamLetterRow {
             was_stored: self.was_stored,
             dead_lettered_at: self.dead_lettered_at,
             is_being_recovered: self.is_due && matches!(step, PolicyStep::Recover { .. }),
+            is_on_hold: self.is_on_hold,
         })
     }
 }

@@ -84,7 +84,8 @@ SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream
        coalesce(d.failure_reason, reason_code('unknown')) AS failure_reason,
        coalesce(d.recovery_attempts, 0) AS recovery_attempts,
        (has_recovery_status(d, 'pending') AND has_disposition(d, 'none', 'retry-now')
-        AND coalesce(d.next_recovery_at <= now(), true)) IS TRUE AS is_due
+        AND coalesce(d.next_recovery_at <= now(), true)) IS TRUE AS is_due,
+       CASE WHEN NOT chosen.is_given THEN status_of(d) = 'on-hold' END IS TRUE AS is_on_hold
 FROM chosen
 CROSS JOIN LATERAL sent_letter_by_id(chosen.dead_letter_id) AS d
 CROSS JOIN LATERAL (
