@@ -313,11 +313,11 @@ fn the_screens_respect_what_was_decided_before() {
     run(&demo, "reconcile checkout --reason test");
     let overview = text_of(&run(&demo, "overview"));
     let open = text_of(&run(&demo, "finding list --state open"));
-    let others = numbers(&overview, "# other findings are open")[0];
-    assert!(
-        others < numbers(&open, "# findings are open")[0],
-        "{overview}"
-    );
+    let counts = numbers(&overview, "# other findings are open (# in all)");
+    let listed = numbers(&open, "# findings are open")[0];
+    let overdue = numbers(&open, "# only say that a saga is overdue")[0];
+    assert!(counts[0] < counts[1], "{overview}");
+    assert_eq!(counts[1], listed - overdue, "{overview}{open}");
     assert!(overview.contains("● 2 compensations failed"), "{overview}");
 
     let library_saga = on_terminal("saga show 1702ddf6");

@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::duration::format_largest_unit;
 use crate::base::instant::Instant;
-use crate::base::sentences::{Sentences, capitalize};
+use crate::base::sentences::Sentences;
 use crate::domain::check::{CheckState, MeasuredValue};
 use crate::domain::finding::{InvariantFinding, OPEN};
 use crate::domain::invariant::{Invariant, InvariantQuery, InvariantSeverity, InvariantVerdict};
@@ -196,12 +196,14 @@ async fn advise(
     let repeated_critical = repeated.iter().filter(|finding| finding.is_critical());
     let has_other_critical = critical_count > repeated_critical.count() as i64;
 
+    let total = counted(open_count, "finding is open", "findings are open");
     let advice = match open_count - repeated_count {
         ..=0 => return Ok(reading),
         count if repeated_count > 0 => {
-            counted(count, "other finding is open", "other findings are open")
+            let others = counted(count, "other finding is open", "other findings are open");
+            format!("{others} ({open_count} in all)")
         }
-        count => counted(count, "finding is open", "findings are open"),
+        _ => total.clone(),
     };
 
     // Each of these is money that is already lost, so each is news, whatever else is open.
@@ -216,7 +218,7 @@ async fn advise(
     };
     let mut headline = summarize_losses(&losses);
     if open_count > losses.len() as i64 {
-        headline += &format!(". {} in all", capitalize(&advice));
+        headline += &format!(". {total} in all");
     }
     let mut text = Sentences::from_iter(losses.iter().take(MAX_NAMED_LOSSES).map(describe_loss));
     text.extend((losses.len() > MAX_NAMED_LOSSES).then_some("`finding list` has the others."));
