@@ -281,7 +281,8 @@ fn errors(incident: &Incident, zone: ReportZone) -> Section {
     Section {
         title: "Errors",
         about: Some(
-            "Dead letters grouped by error signature, with ids, numbers and quoted values removed.",
+            "The dead letters of this period, grouped by error signature, with ids, numbers and \
+             quoted values removed. Older dead letters aren't counted.",
         ),
         parts: &[ReportPart::Errors],
         body: body.omitting(errors.map_or(0, |errors| errors.total - errors.rows.len() as i64)),
