@@ -29,6 +29,8 @@ pub struct Objection {
     pub suggested_flag: Option<SuggestedFlag>,
     /// The objection no longer applies if this dead letter is part of the same change.
     pub lapses_with: Option<Uuid>,
+    /// The earlier dead letter that the text names, because the operator has to decide about it.
+    pub overtaken: Option<Uuid>,
     /// The stop that the change must not end, if that is the objection.
     pub stop: Option<Box<Postponement>>,
 }
@@ -44,6 +46,7 @@ impl Objection {
             narrow_flag: None,
             suggested_flag: None,
             lapses_with: None,
+            overtaken: None,
             stop: None,
         }
     }

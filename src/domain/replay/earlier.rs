@@ -145,12 +145,12 @@ impl DeadLetterQueues {
     ///
     /// The objection no longer applies if the change also requeues the nearest earlier message,
     /// which is checked in the same way. It names the first earlier message that is missing from
-    /// `batch`, because the operator has to decide about that one.
+    /// `batch`, or the first on hold, because the operator has to decide about that one.
     pub fn objection(&self, dead_letter_id: Uuid, batch: &RequeueBatch) -> Option<Objection> {
         let requeue = *batch.get(&dead_letter_id)?;
         let &(queue, index) = self.locations.get(&dead_letter_id)?;
         let letter = &self.queues[queue][index];
-        let mut earlier = self.queues[queue][..index]
+        let earlier = self.queues[queue][..index]
             .iter()
             .filter(|other| other.must_precede(letter, requeue));
         let nearest = earlier.clone().next_back()?;
@@ -195,14 +195,15 @@ impl DeadLetterQueues {
             return Some(overtaking_objection(nearest, &advice).with_plural(about_many));
         }
 
-        let first_missing = earlier.find(|other| !batch.contains_key(&other.dead_letter_id));
-        Some(match first_missing {
+        let mut all_missing = earlier.filter(|other| !batch.contains_key(&other.dead_letter_id));
+        let held = all_missing.clone().find(|other| other.is_on_hold);
+        Some(match held.or_else(|| all_missing.next()) {
             Some(missing) => {
                 let advice = if missing.is_being_recovered {
                     "Try again once the service has requeued that one."
                 } else if missing.is_on_hold {
                     "That one is on hold, so find out why before you requeue it."
-                } else if earlier.any(|other| !batch.contains_key(&other.dead_letter_id)) {
+                } else if all_missing.next().is_some() {
                     "Requeue the earlier ones too, or give them up."
                 } else {
                     "Requeue that one too, or give it up."
@@ -234,7 +235,10 @@ fn earlier_letter_objection(earlier: Uuid) -> Objection {
         "It could run before an earlier message of its stream, which is still dead letter \
          {earlier}."
     );
-    Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
+    Objection {
+        overtaken: Some(earlier),
+        ..Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
+    }
 }
 
 /// Sorts a queue in the order of emission, unless all of its messages have better evidence. Drops

@@ -53,12 +53,22 @@ async fn a_suggestion_never_replays_a_message_that_is_on_hold(db: TestDatabase) 
     let messages = promote_stream(&db).await;
     change(&db, &format!("dlq hold {} --actor hana", messages[0])).expect_status(0);
 
-    for message in [messages[0], messages[1]] {
+    for message in messages {
         let refusal = change(&db, &format!("replay {message}")).expect_status(6);
         let step = refusal.next_steps()[0];
         assert!(step.starts_with("dlq show "), "{step}");
         read(&db, step).assert_stdout_contains("hana");
     }
+}
+
+#[suite::test(any_era)]
+async fn a_refusal_links_to_a_hold_in_the_middle_of_the_stream(db: TestDatabase) {
+    let messages = promote_stream(&db).await;
+    change(&db, &format!("dlq hold {} --actor hana", messages[1])).expect_status(0);
+
+    let refusal = change(&db, &format!("replay {}", messages[2])).expect_status(6);
+    assert!(!refusal.stdout.contains("give them up"), "{refusal:?}");
+    read(&db, refusal.next_steps()[0]).assert_stdout_contains("hana");
 }
 
 #[suite::test(any_era)]
