@@ -115,6 +115,18 @@ fn the_list_of_findings_counts_those_about_deadlines_separately() {
 }
 
 #[suite::test]
+fn check_says_that_reconcile_has_checked_only_some_invariants() {
+    let demo = start();
+    run(&demo, "reconcile checkout");
+    let check = text_of(&run(&demo, "check"));
+    assert!(check.contains("and the others never"), "{check}");
+
+    run(&demo, "invariant check");
+    let check = text_of(&run(&demo, "check"));
+    assert!(check.contains(", invariants were last checked"), "{check}");
+}
+
+#[suite::test]
 fn the_list_of_findings_leads_to_a_critical_one_that_the_overview_counts() {
     let demo = start();
     run(&demo, "reconcile checkout");

@@ -82,6 +82,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     }
 
     let mut coverage = InvariantCoverage::of(cache.invariants()?, &last_checks, tx.capabilities());
+    let excuses_some = !was_requested && coverage.gaps.never_checked_count > 0;
     if !was_requested {
         coverage.excuse_never_checked();
     }
@@ -89,20 +90,9 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let critical_count: i64 = last_checks.iter().map(|check| check.critical).sum();
     let now = tx.now();
 
-    // An unchecked invariant may be violated too, so the count is then a lower bound.
-    let open_findings = if coverage.is_complete() {
-        MeasuredValue::from_count(open_count)
-    } else {
-        MeasuredValue::at_least(open_count)
-    };
-    let critical_findings = if coverage.has_unchecked_critical || coverage.has_unknown_critical {
-        MeasuredValue::at_least(critical_count)
-    } else {
-        MeasuredValue::from_count(critical_count)
-    };
     let values = [
-        open_findings,
-        critical_findings,
+        coverage.measure_open(open_count),
+        coverage.measure_critical(critical_count),
         unchecked,
         coverage.age(now),
     ];
@@ -118,7 +108,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let unchecked =
         (unchecked_count > 0 && !was_requested).then(|| describe_unchecked(unchecked_count));
     clauses.extend(unchecked.clone());
-    clauses.extend(age.map(describe_age));
+    let last_check = age.map(|age| match describe_age(age) {
+        text if excuses_some => format!("some {text}, and the others never"),
+        text => text,
+    });
+    clauses.extend(last_check.clone());
     let message = clauses.join(", ");
 
     // Without findings, the advice below is already about the age.
@@ -143,7 +137,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     if let Some(unchecked) = unchecked {
         Ok(reading.with_advice(unchecked, None))
     } else if coverage.is_complete() {
-        let advice = age.map_or_else(|| "no invariant has been checked".to_owned(), describe_age);
+        let advice = last_check.unwrap_or_else(|| "no invariant has been checked".to_owned());
         Ok(reading.with_advice(advice, None))
     } else {
         Ok(reading)
@@ -412,6 +406,16 @@ impl InvariantCoverage {
 
     fn is_complete(&self) -> bool {
         self.gaps.never_checked_count == 0 && self.gaps.unknown_count == 0
+    }
+
+    /// An unchecked invariant may be violated too, so the count is then a lower bound.
+    fn measure_open(&self, count: i64) -> MeasuredValue {
+        MeasuredValue::of_search(count, self.is_complete())
+    }
+
+    fn measure_critical(&self, count: i64) -> MeasuredValue {
+        let is_complete = !self.has_unchecked_critical && !self.has_unknown_critical;
+        MeasuredValue::of_search(count, is_complete)
     }
 
     /// The age of the oldest check in whole seconds.
