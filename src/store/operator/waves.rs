@@ -33,7 +33,7 @@ queries! {
 
     // The replay that has last requeued messages in each stream that has waves.
     WITH_WAVES_LEFT = ["
-        SELECT DISTINCT replay.operation_id AS id
+        SELECT waiting.stream_id, replay.operation_id
         FROM (
             SELECT DISTINCT w.stream_id FROM outbox_rows AS w
             WHERE w.scheduled_for > now() AND w.scheduled_for <= now() + 2 * wave_wait() AND w.processed_at IS NULL
@@ -93,10 +93,16 @@ pub async fn find_of_other_replays(
     tx.fetch_ids("look for other replays", query).await
 }
 
+/// Finds the streams whose later waves are waiting, each with the replay that looks after them.
+pub async fn find_streams(tx: &mut ReadTx<'_>, only: Option<Uuid>) -> Result<BTreeMap<Uuid, Uuid>> {
+    let query = statement(WITH_WAVES_LEFT).param("stream", only);
+    let streams: Vec<(Uuid, Uuid)> = tx.fetch_all("look for waves", query).await?;
+    Ok(streams.into_iter().collect())
+}
+
 /// Finds the replays whose later waves are waiting, in one stream or in all.
-pub async fn find_replays(tx: &mut ReadTx<'_>, stream: Option<Uuid>) -> Result<Vec<Uuid>> {
-    let query = statement(WITH_WAVES_LEFT).param("stream", stream);
-    tx.fetch_ids("look for waves", query).await
+pub async fn find_replays(tx: &mut ReadTx<'_>, stream: Option<Uuid>) -> Result<BTreeSet<Uuid>> {
+    Ok(find_streams(tx, stream).await?.into_values().collect())
 }
 
 impl Store {

@@ -22,12 +22,12 @@ use crate::base::instant::Instant;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::replay::late_types::LateTypes;
 use crate::domain::replay::waves::{
-    CATCH_UP_LIMIT, FOLLOWER_LIMIT, STALL_LIMIT, STOP_GRACE, WaveEnd,
+    CATCH_UP_LIMIT, FOLLOWER_LIMIT, LineEntry, STALL_LIMIT, STOP_GRACE, WaveEnd,
 };
 use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::operator::waves::{WaveItem, fetch_items};
+use crate::store::operator::waves::{WaveItem, fetch_items, find_streams};
 use crate::store::service::writes::waves::fetch_lines;
 use crate::store::{ConnectionProgress, OperationSpec, ReadTx, UnfinishedWork};
 
@@ -258,7 +258,8 @@ impl Waves {
     }
 }
 
-/// Finds an operation's messages in the streams where some of them still wait for their waves.
+/// Finds an operation's messages in the streams where some of them still wait for their waves, or
+/// where newer messages that it has made to wait do.
 pub async fn find_waiting(context: &mut Context<'_>, operation: Uuid) -> Result<Vec<WaveItem>> {
     let read = async |tx: &mut ReadTx<'_>| {
         let recorded = fetch_items(tx, operation).await?.into_iter();
@@ -267,9 +268,15 @@ pub async fn find_waiting(context: &mut Context<'_>, operation: Uuid) -> Result<
         let streams = Vec::from_iter(items.iter().map(|item| item.stream_id));
 
         let mut lines = fetch_lines(tx, &streams, &LateTypes::default()).await?;
-        lines.retain(|_, line| {
-            line.iter()
-                .any(|it| it.is_in_wave() && messages.contains(&it.id))
+        lines.retain(|_, line| line.iter().any(LineEntry::is_in_wave));
+        if lines.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let replays = find_streams(tx, None).await?;
+        lines.retain(|stream, line| {
+            let is_own = |it: &LineEntry| it.is_in_wave() && messages.contains(&it.id);
+            line.iter().any(is_own) || replays.get(stream) == Some(&operation)
         });
         items.retain(|item| lines.contains_key(&item.stream_id));
         Ok(items)

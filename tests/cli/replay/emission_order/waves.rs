@@ -12,7 +12,7 @@ use crate::support::living_service::LivingService;
 use crate::support::message::{Message, MessageKind};
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::support::worker::Worker;
+use crate::support::worker::{Worker, publish};
 
 const REPLAY: &str = "replay --all";
 
@@ -380,6 +380,35 @@ async fn a_killed_replay_can_be_resumed_or_cancelled(db: TestDatabase) {
         next.run().expect_status(6);
     }
     assert_eq!(count_undecided(&db), 2);
+}
+
+#[suite::test(era(S))]
+async fn a_killed_replay_can_be_resumed_if_only_newer_messages_wait(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+
+    for verb in ["resume", "cancel"] {
+        let events = Message::events_with_ids([4, 3, 2, 1]);
+        for event in &events {
+            event.send(&db).await;
+        }
+        let mut worker = Worker::start(&db).await;
+        kill(&mut worker, &events[..2]).await;
+        worker.crash().await;
+
+        let replay = start(&db, &command(&db, REPLAY)).await;
+        db.wait_until("SELECT count(*) = 3 FROM wh_outbox WHERE scheduled_for > now()")
+            .await;
+        replay.signal(Signal::SIGKILL);
+        replay.wait();
+        for replayed in &events[..2] {
+            publish(&db, &format!("message_id = '{}'", replayed.id)).await;
+        }
+
+        let next = command(&db, &format!("operation {verb} {}", last_replay(&db).await));
+        service.work_beside(next.spawn()).await.expect_status(0);
+        assert_eq!(numbers(&events, &service.ran), [3, 4], "{verb}");
+        next.run().expect_status(6);
+    }
 }
 
 #[suite::test(era(S))]
