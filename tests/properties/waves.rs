@@ -107,9 +107,12 @@ impl Stream {
     }
 
     /// Whether a message that arrives now is sure to be seen before the last wave is released.
+    ///
+    /// That takes a due message ahead of the waves. One behind them doesn't delay their release.
     async fn has_waves_to_go(&self, db: &TestDatabase) -> bool {
         db.scalar(&format!(
-            "SELECT count(*) FILTER (WHERE scheduled_for > now()) > 0 AND count(*) FILTER (WHERE scheduled_for IS NULL) > 0
+            "SELECT (min(created_at) FILTER (WHERE scheduled_for IS NULL)
+                     < min(created_at) FILTER (WHERE scheduled_for > now())) IS TRUE
              FROM wh_outbox WHERE stream_id = '{}'",
             self.id
         ))
