@@ -202,7 +202,7 @@ impl DeadLetterQueues {
                 let advice = if missing.is_being_recovered {
                     "Try again once the service has requeued that one."
                 } else if missing.is_on_hold {
-                    "That one is on hold, so find out why before you requeue it."
+                    "That dead letter is on hold. Check the reason before you requeue it."
                 } else if all_missing.next().is_some() {
                     "Requeue the earlier ones too, or give them up."
                 } else {
