@@ -39,6 +39,18 @@ async fn dead_stream<const N: usize>(db: &TestDatabase, ids: [i32; N]) -> [Messa
     events
 }
 
+/// Sends four events whose ids descend, and dead-letters the first two.
+async fn half_dead_stream(db: &TestDatabase) -> [Message; 4] {
+    let events = Message::events_with_ids([4, 3, 2, 1]);
+    for event in &events {
+        event.send(db).await;
+    }
+    let mut worker = Worker::start(db).await;
+    kill(&mut worker, &events[..2]).await;
+    worker.crash().await;
+    events
+}
+
 /// Starts a replay, and waits until it has requeued its messages.
 async fn start(db: &TestDatabase, replay: &Whizbang) -> Running {
     let mut running = replay.spawn();
@@ -217,13 +229,7 @@ async fn a_stopped_replay_returns_its_unsent_messages_and_releases_the_others(db
 #[suite::test(era(S))]
 async fn newer_messages_keep_their_order_when_the_waves_end(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
-    let events = Message::events_with_ids([4, 3, 2, 1]);
-    for event in &events {
-        event.send(&db).await;
-    }
-    let mut worker = Worker::start(&db).await;
-    kill(&mut worker, &events[..2]).await;
-    worker.crash().await;
+    let events = half_dead_stream(&db).await;
     let replay = start(&db, &command(&db, REPLAY)).await;
 
     replay.signal(Signal::SIGINT);
@@ -387,13 +393,7 @@ async fn a_killed_replay_can_be_resumed_if_only_newer_messages_wait(db: TestData
     let mut service = LivingService::start(&db).await;
 
     for verb in ["resume", "cancel"] {
-        let events = Message::events_with_ids([4, 3, 2, 1]);
-        for event in &events {
-            event.send(&db).await;
-        }
-        let mut worker = Worker::start(&db).await;
-        kill(&mut worker, &events[..2]).await;
-        worker.crash().await;
+        let events = half_dead_stream(&db).await;
 
         let replay = start(&db, &command(&db, REPLAY)).await;
         db.wait_until("SELECT count(*) = 3 FROM wh_outbox WHERE scheduled_for > now()")
