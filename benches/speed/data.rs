@@ -164,7 +164,7 @@ impl Bench {
         let additions: &[&str] = match era {
             "d" => &[
                 "migrations/whizbang/44_indexes.sql",
-                "tests/fixtures/era_d.sql",
+                "tests/fixtures/era_0_2603.sql",
             ],
             "s" => &["src/demo/sql/era_s.sql"],
             _ => &[],

@@ -201,7 +201,7 @@ async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn rare_matches_are_found_in_few_queries(db: TestDatabase) {
     let rare = db
         .insert(
@@ -245,7 +245,7 @@ async fn rare_matches_are_found_in_few_queries(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, era(C))]
+#[suite::test(quick, era(V0_1024))]
 async fn invalid_rules_stop_only_commands_that_need_a_verdict(db: TestDatabase) {
     let broken = |args: &[&str]| {
         let whizbang = Whizbang::new(&db)

@@ -129,7 +129,7 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn completion_is_silent_when_the_database_does_not_answer(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let stalled = Proxy::new(&db);

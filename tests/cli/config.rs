@@ -160,7 +160,7 @@ fn check_of_valid_settings_names_the_database() {
     screens.add(&output);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_typo_in_the_file_stops_only_commands_that_need_it(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await.to_string();

@@ -64,7 +64,7 @@ fn config_path(program: &Whizbang) -> PathBuf {
 
 #[suite::test(quick)]
 async fn a_profile_refers_to_the_string_that_the_service_would_use() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let before = "# my settings\r\n[redact]\r\nkeys = [\"iban\"]  # keep";
     let program = Whizbang::without_database()
         .config(before)
@@ -113,7 +113,7 @@ async fn a_profile_refers_to_the_string_that_the_service_would_use() {
 
 #[suite::test]
 async fn the_environment_flag_chooses_the_string_as_dotnet_would() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let program = Whizbang::without_database();
     let project = program.home().join("Billing.Api");
     let settings =
@@ -144,7 +144,7 @@ async fn the_environment_flag_chooses_the_string_as_dotnet_would() {
 
 #[suite::test]
 async fn a_parameter_that_cannot_be_honoured_is_overridden_only_on_request() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let program = Whizbang::without_database();
     let config = config_path(&program);
     let string = connection_string_with_password(&db) + ";Check Certificate Revocation=true";
@@ -174,7 +174,7 @@ async fn a_parameter_that_cannot_be_honoured_is_overridden_only_on_request() {
 
 #[suite::test]
 async fn on_a_terminal_the_user_chooses() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let program = Whizbang::without_database();
     let dir = create_solution(&db, program.home());
     let config = config_path(&program);
@@ -198,7 +198,7 @@ async fn on_a_terminal_the_user_chooses() {
 
 #[suite::test]
 async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let connect = |extra_args: &[&str]| {
         let program = Whizbang::without_database()
             .env(
@@ -241,7 +241,7 @@ async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() 
 
 #[suite::test]
 async fn the_search_path_chooses_among_several_services() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.execute(
         "CREATE SCHEMA billing;
          CREATE TABLE billing.wh_outbox ();
@@ -273,7 +273,7 @@ fn profile_config(db: &TestDatabase, password_command: &str) -> String {
 
 #[suite::test]
 async fn each_new_connection_gets_a_fresh_token() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let (role, _) = db.create_role().await;
 
     db.execute(&format!(
@@ -321,7 +321,7 @@ async fn each_new_connection_gets_a_fresh_token() {
 
 #[suite::test]
 async fn a_password_command_may_prompt_only_on_a_terminal() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let config = profile_config(&db, "echo Token: >&2; read token && echo $token");
     let program = Whizbang::without_database()
         .config(&config)
@@ -346,7 +346,7 @@ async fn a_password_command_may_prompt_only_on_a_terminal() {
 async fn a_message_links_to_its_trace() {
     const TRACE: &str = "4bf92f3577b34da6a3ce929d0e0e4736";
 
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let metadata =
         json!({"traceparent": format!("00-{TRACE}-00f067aa0ba902b7-01"), "CorrelationId": "a b&c"});
     let traced = db
@@ -421,7 +421,7 @@ fn the_shipped_connection_strings_are_valid() {
 
 #[suite::test]
 async fn the_cron_job_runs_with_the_services_own_connection_string() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(crate::support::row::Row::live_instance()).await;
     let manifest = include_str!("../../packaging/kubernetes/cronjob.yaml");
     let args = manifest

@@ -50,7 +50,7 @@ fn status(findings: &[Value], check: &str) -> String {
         .to_owned()
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_healthy_service_has_no_problem(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
 
@@ -84,19 +84,19 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
         .to_owned();
     let version = match db.era() {
         Era::A => "before Whizbang 0.502",
-        Era::B => "from Whizbang 0.502",
-        Era::C => "of Whizbang 0.958.0",
-        Era::D => "of Whizbang 0.2603.0",
-        Era::E => "of Whizbang 0.2626.0",
-        Era::S => "of Whizbang 0.4521.0",
-        Era::EPlus => "after Whizbang 0.4521.0",
+        Era::V0_962 => "from Whizbang 0.502",
+        Era::V0_1024 => "of Whizbang 0.958.0",
+        Era::V0_2603 => "of Whizbang 0.2603.0",
+        Era::V0_2624 => "of Whizbang 0.2626.0",
+        Era::V0_4521 => "of Whizbang 0.4521.0",
+        Era::StandAlone => "after Whizbang 0.4521.0",
     };
     assert!(era.contains(version), "{era}");
 }
 
 #[suite::test]
 async fn an_outbox_row_that_waits_for_its_sequence_number_is_named() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     assert_eq!(
         status(&fetch_findings(&db, &db.url()), "outbox-sequence"),
         "ok"
@@ -227,7 +227,7 @@ async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {
         statements
             .iter()
             .any(|statement| statement.starts_with(&followers)),
-        db.era() < Era::D,
+        db.era() < Era::V0_2603,
         "{statements:?}"
     );
 
@@ -241,7 +241,7 @@ async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn dead_letters_in_public_and_in_the_service_are_counted(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute(&format!(
@@ -266,7 +266,7 @@ async fn dead_letters_in_public_and_in_the_service_are_counted(db: TestDatabase)
     assert_eq!(found["status"], "warning");
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn inbox_rows_without_a_state_row_are_a_problem(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::inbox()).await;
@@ -310,7 +310,7 @@ async fn inbox_rows_without_a_state_row_are_a_problem(db: TestDatabase) {
 
 #[suite::test]
 async fn a_pooler_a_plain_connection_and_a_superuser_are_found() {
-    let db = TestDatabase::new(Era::C).await;
+    let db = TestDatabase::new(Era::V0_1024).await;
     let pooler = Pooler::new(&db);
     let findings = fetch_findings(
         &db,
@@ -332,7 +332,7 @@ async fn a_pooler_a_plain_connection_and_a_superuser_are_found() {
     assert_eq!(status(&fetch_findings(&db, &plain), "tls"), "warning");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_read_only_server_is_noted(db: TestDatabase) {
     db.execute(&format!(
         "ALTER DATABASE {} SET default_transaction_read_only = on",
@@ -342,7 +342,7 @@ async fn a_read_only_server_is_noted(db: TestDatabase) {
     assert_eq!(status(&fetch_findings(&db, &db.url()), "access"), "note");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn every_service_of_the_database_is_checked(db: TestDatabase) {
     db.execute(
         "CREATE SCHEMA billing_svc;
@@ -428,7 +428,7 @@ fn a_connection_string_given_as_the_schema_is_not_repeated() {
 #[suite::test]
 async fn a_bloated_queue_is_reported_only_if_something_holds_back_its_cleanup() {
     // The transactions of other tests would count too.
-    let db = TestDatabase::on_private_server(Era::EPlus).await;
+    let db = TestDatabase::on_private_server(Era::StandAlone).await;
 
     // The role of an operator can't see when another role's transaction began.
     let find_bloat = || {
@@ -474,7 +474,7 @@ async fn a_bloated_queue_is_reported_only_if_something_holds_back_its_cleanup() 
     assert_eq!(find_bloat(), [None, None]);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn an_operator_who_owns_the_audit_log_is_reported(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     let is_reported = || {
@@ -517,7 +517,7 @@ async fn an_operator_who_owns_the_audit_log_is_reported(db: TestDatabase) {
     assert!(is_reported(), "the table's owner can delete the rules");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_publication_that_stops_updates_is_named(db: TestDatabase) {
     let is_reported = || {
         let findings = fetch_findings(&db, &db.operator_url());

@@ -90,7 +90,7 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     late.assert_stderr_contains("find so-77 --in dead-letters --within 1m");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn only_a_finished_search_says_that_nothing_matches(db: TestDatabase) {
     db.insert(Row::inbox()).await;
     let find = |within| {
@@ -208,7 +208,7 @@ async fn the_first_command_explains_an_order_that_is_stuck(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_rejected_publish_ahead_of_a_match_is_warned_of(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -295,7 +295,7 @@ async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
     assert_eq!(list.stdout.matches("zeta").count(), 3, "{}", list.stdout);
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn a_text_is_found_behind_many_rows_that_lack_it(db: TestDatabase) {
     let oldest = db
         .insert(
@@ -325,7 +325,7 @@ async fn a_text_is_found_behind_many_rows_that_lack_it(db: TestDatabase) {
 #[suite::test]
 async fn the_message_of_a_tenant_that_fails_most_is_linked() {
     for row in [Row::outbox, Row::inbox] {
-        let db = TestDatabase::new(Era::C).await;
+        let db = TestDatabase::new(Era::V0_1024).await;
         db.insert(Row::live_instance()).await;
 
         let tenant_row = || {
@@ -364,7 +364,7 @@ async fn the_message_of_a_tenant_that_fails_most_is_linked() {
 
 #[suite::test]
 async fn text_is_found_behind_json_escapes() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let escaped = concat!(
         r#"{"name":"B\u00F6hm \u0026 S\u00f6hne \uD83D\uDE00","mail":"ann\u002Bshop\u0040x.de","#,
         r#""user":"SHOP\\ann","inner":"{\u0022order\u0022:\u00225813\u0022,\\u00C9clair}"}"#,
@@ -401,7 +401,7 @@ async fn text_is_found_behind_json_escapes() {
 
 #[suite::test]
 async fn the_suggested_filter_selects_escaped_errors_too() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     for error in ["no Böhm", r"no B\u00F6hm", "no Bahm"] {
         db.insert(DeadLetter::outbox().error(error)).await;
     }
@@ -419,7 +419,7 @@ async fn the_suggested_filter_selects_escaped_errors_too() {
 #[suite::test]
 async fn an_empty_result_says_what_narrowed_the_search() {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox().body(json!({"order": "SO-104172"})))
         .await;
 
@@ -439,7 +439,7 @@ async fn insert_newer_rows(db: &TestDatabase, count: u32) {
     .await;
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn a_search_that_may_finish_finds_text_anywhere_in_a_large_table(db: TestDatabase) {
     insert_newer_rows(&db, 3000).await;
     db.execute(
@@ -459,7 +459,7 @@ async fn a_search_that_may_finish_finds_text_anywhere_in_a_large_table(db: TestD
     assert_eq!(counts.sum::<u64>(), 4, "{rows:?}");
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn payloads_are_searched_before_the_hops_use_up_the_time(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_newer_rows(&db, 3000).await;
@@ -479,7 +479,7 @@ async fn payloads_are_searched_before_the_hops_use_up_the_time(db: TestDatabase)
     screens.add(&run(&db, &["find", "SO-78"]).expect_status(0));
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn a_batch_with_very_many_near_matches_is_searched_in_parts(db: TestDatabase) {
     let oldest = Row::outbox().id(Uuid::from_u128(1));
     let oldest = db.insert(oldest.body(order_body("needle"))).await;
@@ -493,7 +493,7 @@ async fn a_batch_with_very_many_near_matches_is_searched_in_parts(db: TestDataba
     assert_eq!(rows[0]["ids"], json!([oldest]));
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn many_older_matches_in_payloads_do_not_hide_a_newer_one_in_the_hops(db: TestDatabase) {
     insert_newer_rows(&db, 3000).await;
     db.execute(
@@ -514,7 +514,7 @@ async fn many_older_matches_in_payloads_do_not_hide_a_newer_one_in_the_hops(db: 
 
 #[suite::test]
 async fn the_metadata_of_the_dead_letter_is_searched_beside_that_of_its_message() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox()).await;
     db.execute(
         r#"UPDATE wh_dead_letters SET metadata = '{"queue": "zebrafish"}',
@@ -530,7 +530,7 @@ async fn the_metadata_of_the_dead_letter_is_searched_beside_that_of_its_message(
 
 #[suite::test]
 async fn notes_and_tickets_are_searched() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let run = |args: &[&str]| Whizbang::new(&db).args(args).run().expect_status(0);
     let why = ["--reason", "waiting for finance", "--ticket", "INC-2041"];
@@ -574,7 +574,7 @@ async fn the_dead_letter_of_a_projection_has_its_name(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_message_is_still_failing_during_its_next_attempt(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     let failed = Row::outbox()
@@ -586,7 +586,7 @@ async fn a_message_is_still_failing_during_its_next_attempt(db: TestDatabase) {
     run(&db, &["find", "SO-77"]).assert_stdout_contains("1 message keeps failing");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_parked_order_has_been_stuck_since_its_park(db: TestDatabase) {
     let id = db.insert(Row::outbox().body(order_body("SO-77"))).await;
     run(&db, &["park", &id.to_string(), "--yes", "--reason", "r"]).expect_status(0);
@@ -594,7 +594,7 @@ async fn a_parked_order_has_been_stuck_since_its_park(db: TestDatabase) {
     run(&db, &["find", "SO-77"]).assert_stdout_contains("SO-77 has been stuck for at least");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_verdict_stays_on_the_screen_if_every_message_has_its_own_error(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for number in 0..20 {

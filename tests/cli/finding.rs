@@ -20,7 +20,7 @@ timeout = "2s"
 "#;
 
 async fn database_with_captures() -> TestDatabase {
-    let db = TestDatabase::new(Era::C).await;
+    let db = TestDatabase::new(Era::V0_1024).await;
     db.execute(&format!(
         "CREATE TABLE {SCHEMA}.captures (saga_id text PRIMARY KEY, amount numeric, captures int)"
     ))

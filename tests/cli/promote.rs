@@ -21,7 +21,7 @@ async fn seed_generation(db: &TestDatabase) {
     db.insert(DeadLetter::outbox().given_up()).await;
 }
 
-#[suite::test(quick, any_era(B, C, D, S, EPlus))]
+#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -48,7 +48,7 @@ async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_id_in_two_tables_keeps_the_error_of_each(db: TestDatabase) {
     let id = db.insert(Row::outbox().failed("not sent")).await;
     db.insert(Row::inbox().id(id).failed("not handled")).await;
@@ -61,7 +61,7 @@ async fn an_id_in_two_tables_keeps_the_error_of_each(db: TestDatabase) {
     assert_eq!(errors, ["not handled", "not sent"]);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -97,7 +97,7 @@ async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
     assert_ne!(elsewhere, follower);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn promote_names_the_rows_that_still_block_the_stream(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -156,7 +156,7 @@ async fn promote_names_the_rows_that_still_block_the_stream(db: TestDatabase) {
 #[suite::test]
 async fn a_coalescing_row_waits_behind_nothing_and_a_leased_one_is_not_freed() {
     let mut screens = Screens::new();
-    for era in [Era::C, Era::D] {
+    for era in [Era::V0_1024, Era::V0_2603] {
         let db = TestDatabase::new(era).await;
         seed_generation(&db).await;
         let row = |when: &str| Row::outbox().stream(Uuid::from_u128(7)).at(when);
@@ -184,7 +184,7 @@ async fn a_coalescing_row_waits_behind_nothing_and_a_leased_one_is_not_freed() {
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
     seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
@@ -221,7 +221,7 @@ async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
     assert_eq!(worker.recover_due(10).await, []);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn give_up_settles_the_dead_letter(db: TestDatabase) {
     seed_generation(&db).await;
     let id = db.insert(Row::outbox()).await;
@@ -237,7 +237,7 @@ async fn give_up_settles_the_dead_letter(db: TestDatabase) {
     assert!(kept);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn let_service_recover_leaves_it_due_and_says_what_follows(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -268,7 +268,7 @@ async fn error_text(db: &TestDatabase, id: Uuid) -> Option<String> {
     .await
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_last_real_error_is_kept_exactly_once(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {
@@ -288,7 +288,7 @@ async fn the_last_real_error_is_kept_exactly_once(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_error_with_a_backslash_is_promoted_and_undone_unchanged(db: TestDatabase) {
     const WITH_BACKSLASH: &str = r"cannot open C:\temp\x.json";
 
@@ -320,18 +320,18 @@ async fn an_error_with_a_backslash_is_promoted_and_undone_unchanged(db: TestData
     }
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDatabase) {
     seed_generation(&db).await;
 
     // Make the column from which we infer the function's behaviour misleading.
     db.execute(match db.era() {
-        Era::B => {
+        Era::V0_962 => {
             "ALTER TABLE wh_message_deduplication ADD COLUMN observation_count int NOT NULL \
              DEFAULT 1"
         }
         // These eras split the inbox, so era B's behaviour is impossible.
-        Era::D | Era::E | Era::S | Era::EPlus => return,
+        Era::V0_2603 | Era::V0_2624 | Era::V0_4521 | Era::StandAlone => return,
         _ => "ALTER TABLE wh_message_deduplication DROP COLUMN observation_count",
     })
     .await;
@@ -356,7 +356,7 @@ async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDataba
     }
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_reason_is_that_of_the_row_unless_a_flag_sets_another(db: TestDatabase) {
     seed_generation(&db).await;
     let reason = async |row: Row, args: &[&str]| {
@@ -402,7 +402,7 @@ async fn the_reason_is_that_of_the_row_unless_a_flag_sets_another(db: TestDataba
     // A projection row that never failed has no reason.
     assert_eq!(reason(Row::perspective_event(), &[]).await, 99);
 
-    if db.era() >= Era::D {
+    if db.era() >= Era::V0_2603 {
         assert_eq!(
             reason(
                 Row::perspective_event().reason(2).attempts(30).failures(1),
@@ -414,7 +414,7 @@ async fn the_reason_is_that_of_the_row_unless_a_flag_sets_another(db: TestDataba
     }
 }
 
-#[suite::test(quick, any_era(B, C, D, S, EPlus))]
+#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_filter_takes_only_attempted_messages_unless_it_asks_for_more(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -456,7 +456,7 @@ async fn generation_of(db: &TestDatabase, id: Uuid) -> String {
     .await
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
     db.insert(DeadLetter::outbox().generation("0.9").at("0s"))
         .await;
@@ -477,7 +477,7 @@ async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
     run_change(&db, 2, &["promote", &text(id), "--generation", " "]);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_placeholder_is_never_taken_for_the_services_generation(db: TestDatabase) {
     let promote = async |by_id: bool| {
         let id = db.insert(Row::outbox().attempts(1)).await;
@@ -503,7 +503,7 @@ async fn a_placeholder_is_never_taken_for_the_services_generation(db: TestDataba
     assert_eq!(promote(true).await, "orders-7");
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: TestDatabase) {
     seed_generation(&db).await;
     let good = db.insert(Row::outbox()).await;
@@ -546,7 +546,7 @@ async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: Te
     );
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_row_is_recorded_as_it_was(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {
@@ -569,7 +569,7 @@ async fn the_row_is_recorded_as_it_was(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn an_inbox_row_without_state_row_is_refused_by_name(db: TestDatabase) {
     seed_generation(&db).await;
     let id = db.insert(Row::inbox().without_state()).await;
@@ -596,7 +596,7 @@ async fn without_dead_letters_nothing_is_promoted(db: TestDatabase) {
     output.assert_stderr_contains("wh_dead_letters");
 }
 
-#[suite::test(era(B))]
+#[suite::test(era(V0_962))]
 async fn a_shared_table_still_gives_the_services_own_generation(db: TestDatabase) {
     add_billing_service(&db).await;
 
@@ -621,7 +621,7 @@ async fn a_shared_table_still_gives_the_services_own_generation(db: TestDatabase
     assert_eq!(generation_of(&db, id).await, "own");
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {
@@ -642,7 +642,7 @@ async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn no_earlier_dead_letter_brings_a_promoted_message_back(db: TestDatabase) {
     seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
@@ -669,7 +669,7 @@ async fn no_earlier_dead_letter_brings_a_promoted_message_back(db: TestDatabase)
     }
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -710,7 +710,7 @@ async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) 
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_report_says_when_it_leaves_messages_of_the_operation_out(db: TestDatabase) {
     const PROMOTE: &str = "promote --report --generation g --reason test --yes";
 

@@ -28,7 +28,7 @@ fn order_dead_letter(tenant: &str, total: &str, currency: &str) -> Row {
     }))
 }
 
-#[suite::test(quick, each_era(C, EPlus))]
+#[suite::test(quick, each_era(V0_1024, StandAlone))]
 async fn only_the_window_counts_and_a_message_counts_once(db: TestDatabase) {
     let twice = Uuid::now_v7();
     let first = db
@@ -79,7 +79,7 @@ async fn only_the_window_counts_and_a_message_counts_once(db: TestDatabase) {
     assert_eq!(report["money"][1]["currency"], "USD");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
     let id = db
         .insert(
@@ -143,7 +143,7 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
         .expect_status(2);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn markdown_escapes_text_and_has_every_section_but_the_customers(db: TestDatabase) {
     let letter = order_dead_letter("<b>|[a](b)", "1", "EUR");
     let id = db.insert(letter).await.to_string();
@@ -174,7 +174,7 @@ async fn markdown_escapes_text_and_has_every_section_but_the_customers(db: TestD
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_missing_part_hides_no_other(db: TestDatabase) {
     db.insert(Row::outbox()).await;
     db.execute("DROP TABLE wh_dead_letters CASCADE").await;
@@ -189,7 +189,7 @@ async fn a_missing_part_hides_no_other(db: TestDatabase) {
     assert_eq!(report["backlog"], 1);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_slow_part_is_left_out_and_names_the_flag(db: TestDatabase) {
     let slow =
         "[saga.slow]\nquery = \"SELECT 1 AS saga_id FROM pg_sleep(600)\"\nterminal = [\"DONE\"]\n";
@@ -207,7 +207,7 @@ async fn a_slow_part_is_left_out_and_names_the_flag(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_saga_that_several_services_see_counts_once(db: TestDatabase) {
     let mut screens = Screens::new();
     add_billing_service(&db).await;
@@ -227,7 +227,7 @@ async fn a_saga_that_several_services_see_counts_once(db: TestDatabase) {
     screens.add_field(&output, "/data/1/left_out");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_message_that_was_replaced_or_edited_counts_as_what_stands_for_it(db: TestDatabase) {
     let [message, copy, sent_copy] = [(); 3].map(|()| Uuid::now_v7());
     let letter = || order_dead_letter("acme", "40", "EUR");

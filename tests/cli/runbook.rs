@@ -144,7 +144,7 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     screens.add(&refused);
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn a_dry_run_changes_nothing_however_a_step_is_written(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox().reason(8)).await;
     let before = db.checksum_wh_tables().await;
@@ -268,7 +268,7 @@ async fn a_failed_step_ends_the_runbook_with_its_exit_code(db: TestDatabase) {
 /// The example of `whizbang help runbook`.
 const EXAMPLE: &str = include_str!("../../docs/jobs/transient.toml");
 
-#[suite::test(any_era(C, EPlus))]
+#[suite::test(any_era(V0_1024, StandAlone))]
 async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: TestDatabase) {
     let help = Whizbang::without_database()
         .args(["help", "runbook"])
@@ -338,7 +338,7 @@ fn a_new_file_starts_from_the_example_and_wrong_lines_are_named() {
     screens.add(&run(steps).expect_status(78));
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_read_only_runbook_needs_no_operator_schema(db: TestDatabase) {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let runbook = Runbook::new("[[step]]\nname = \"a\"\nrun = [\"overview\"]\n");
@@ -348,7 +348,7 @@ async fn a_read_only_runbook_needs_no_operator_schema(db: TestDatabase) {
     changing.assert_stderr_contains("migrate run");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_runbook_runs_once_at_a_time(db: TestDatabase) {
     let mut screens = Screens::new();
 
@@ -378,7 +378,7 @@ async fn a_runbook_runs_once_at_a_time(db: TestDatabase) {
     first.wait().expect_status(0);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_step_that_times_out_ends_the_runbook(db: TestDatabase) {
     let runbook = Runbook::new(
         "[[step]]\nname = \"slow\"\nrun = [\"dlq\", \"list\", \"--lock-timeout\", \"30s\"]\n\
@@ -427,7 +427,7 @@ async fn start_blocked(db: &TestDatabase, runbook: &Runbook) -> (Running, sqlx::
     (running, blocker)
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn killing_a_runbook_ends_its_step(db: TestDatabase) {
     let (running, _blocker) = start_blocked(&db, &Runbook::new(HOLD)).await;
     running.signal(nix::sys::signal::Signal::SIGKILL);
@@ -443,7 +443,7 @@ async fn killing_a_runbook_ends_its_step(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_runbook_that_is_stopped_stops_its_step_and_records_the_result(db: TestDatabase) {
     let runbook = Runbook::new(HOLD);
     let (running, mut blocker) = start_blocked(&db, &runbook).await;
@@ -480,7 +480,7 @@ async fn a_runbook_that_was_killed_shows_its_changes_and_is_ended_with_its_steps
     );
 
     for is_cancelled in [true, false] {
-        let db = TestDatabase::new(Era::C).await;
+        let db = TestDatabase::new(Era::V0_1024).await;
         for _ in 0..60 {
             db.insert(DeadLetter::outbox_without_stream()).await;
         }
@@ -543,7 +543,7 @@ async fn a_runbook_that_is_stopped_waits_for_a_refund() {
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_step_suggests_commands_for_the_database_of_its_runbook(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let runbook = Runbook::new(&format!(
@@ -558,7 +558,7 @@ async fn a_step_suggests_commands_for_the_database_of_its_runbook(db: TestDataba
     assert!(undo.unwrap().contains("--schema orders_svc"), "{output:#?}");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_change_is_measured_by_its_messages(db: TestDatabase) {
     insert_dead_letters(&db).await;
 
@@ -569,7 +569,7 @@ async fn a_change_is_measured_by_its_messages(db: TestDatabase) {
     assert!(hold.unwrap().contains("3 matched"), "{output:#?}");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn no_password_appears_in_step_arguments(db: TestDatabase) {
     let runbook =
         Runbook::new("[[step]]\nname = \"who\"\nrun = [\"config\", \"show\", \"--origin\"]\n");
@@ -588,7 +588,7 @@ async fn no_password_appears_in_step_arguments(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn an_invalid_runbook_runs_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db).await;
@@ -610,7 +610,7 @@ async fn an_invalid_runbook_runs_nothing(db: TestDatabase) {
 
 #[suite::test]
 async fn all_steps_use_the_same_server_if_the_url_names_several() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let proxies = [Proxy::new(&db), Proxy::new(&db)];
     let step = |n: u8| format!("[[step]]\nname = \"{n}\"\nrun = [\"overview\"]\n");
     let runbook = Runbook::new(&(1..=6).map(step).collect::<String>());

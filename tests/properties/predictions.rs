@@ -45,7 +45,7 @@ const PARK: &str = "park --accept-deletion";
 const TIMED_PARK: &str = "park --until +24h";
 
 /// These show that the model makes both kinds of prediction.
-#[suite::test(quick, each_era(S, EPlus))]
+#[suite::test(quick, each_era(V0_4521, StandAlone))]
 async fn chosen_predictions_come_true(db: TestDatabase) {
     assert!(run(db.era(), &[Step::Send(3)]).await.is_all_clear);
     assert!(!run(db.era(), &[Step::Set(Broker::Down)]).await.is_all_clear);
@@ -60,7 +60,7 @@ async fn chosen_predictions_come_true(db: TestDatabase) {
     assert!(stopped.will_not_run.len() > 12, "{stopped:?}");
 }
 
-#[suite::test(each_era(B, C, D, E, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone))]
 async fn no_outage_gets_an_all_clear(db: TestDatabase) {
     for broker in [Broker::Failing, Broker::Down] {
         assert!(!run(db.era(), &[Step::Set(broker)]).await.is_all_clear);

@@ -47,12 +47,12 @@ const VERBS: [Verb; 16] = [
     Verb::RetryByService,
 ];
 
-#[suite::test(quick, era(EPlus))]
+#[suite::test(quick, era(StandAlone))]
 async fn outbox(db: TestDatabase) {
     no_message_is_lost_or_doubled(db, WorkTable::Outbox).await;
 }
 
-#[suite::test(each_era(B, C, D, E, S))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521))]
 async fn outbox_in_older_eras(db: TestDatabase) {
     no_message_is_lost_or_doubled(db, WorkTable::Outbox).await;
 }

@@ -47,7 +47,7 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_replay_sends_every_stream_once_and_in_order(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     for seed in seeds(RUNS) {

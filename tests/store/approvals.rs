@@ -91,7 +91,7 @@ async fn approve(approver: &mut Store, spec: &OperationSpec, digest: &str) {
 
 /// A database that requires approval, with a store for the requester and one for the approver.
 async fn requester_and_approver() -> (TestDatabase, Store, Store) {
-    let db = TestDatabase::new(Era::C).await;
+    let db = TestDatabase::new(Era::V0_1024).await;
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('note', 0)")
         .await;
 

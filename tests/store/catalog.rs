@@ -37,8 +37,7 @@ struct Column {
 /// What the real schema had. Era E has no catalog of its own, and gets that of E+.
 fn load_catalog(era: Era) -> Value {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/catalogs");
-    let letter = if era == Era::EPlus { "e" } else { era.letter() };
-    let prefix = format!("era-{letter}-");
+    let prefix = format!("era-{}-", era.name());
     let file = fs::read_dir(dir)
         .unwrap()
         .map(|entry| entry.unwrap().path())
@@ -110,7 +109,7 @@ fn catalog_columns(table: &Value) -> BTreeSet<Column> {
         .collect()
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_fixture_has_the_columns_of_its_era(db: TestDatabase) {
     if real_schema::skip_stand_alone_test() {
         return;
@@ -126,7 +125,7 @@ async fn a_fixture_has_the_columns_of_its_era(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, era(E))]
+#[suite::test(quick, era(V0_2624))]
 async fn era_e_has_only_columns_of_e_plus(db: TestDatabase) {
     let mut connection = db.connect().await;
     let typed = |columns: BTreeSet<Column>| -> BTreeSet<_> {
@@ -136,7 +135,7 @@ async fn era_e_has_only_columns_of_e_plus(db: TestDatabase) {
             .collect()
     };
 
-    for (name, table) in catalog_tables(Era::E) {
+    for (name, table) in catalog_tables(Era::V0_2624) {
         let found = typed(fetch_columns(&mut connection, &name).await);
         assert!(
             found.is_subset(&typed(catalog_columns(&table))),
@@ -145,7 +144,7 @@ async fn era_e_has_only_columns_of_e_plus(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_fixture_has_the_triggers_of_its_era(db: TestDatabase) {
     if real_schema::skip_stand_alone_test() {
         return;
@@ -168,7 +167,7 @@ async fn a_fixture_has_the_triggers_of_its_era(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era(D, S, EPlus))]
+#[suite::test(quick, each_era(V0_2603, V0_4521, StandAlone))]
 async fn the_large_tables_have_the_indexes_of_their_era(db: TestDatabase) {
     const LARGE_TABLES: [&str; 6] = [
         "wh_outbox",
@@ -249,7 +248,7 @@ async fn words_reachable_from_store(db: &TestDatabase) -> BTreeSet<String> {
     reached
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_fixture_has_the_functions_of_its_era(db: TestDatabase) {
     if real_schema::skip_stand_alone_test() {
         return;

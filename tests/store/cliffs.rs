@@ -85,13 +85,13 @@ fn first_batch() -> Values {
     values!["before_id" => Uuid::max(), "batch_size" => 200]
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn the_search_for_rejections_reads_no_healthy_rows(db: TestDatabase) {
     outage::fill(&db, "hot");
     assert_reads_at_most(&db, ROWS / 10, "rejections::FIND", values![]).await;
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn find_needs_no_hash_of_all_blocked_streams(db: TestDatabase) {
     outage::fill(&db, "failing");
     db.execute(&format!(
@@ -112,14 +112,14 @@ async fn find_needs_no_hash_of_all_blocked_streams(db: TestDatabase) {
     assert_reads_at_most(&db, ROWS / 10, "batch::OUTBOX", values).await;
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn find_reads_only_its_batch_of_a_drained_inbox(db: TestDatabase) {
     outage::fill(&db, "drained");
     avoid_sorting(&db).await;
     assert_reads_at_most(&db, ROWS / 5, "batch::INBOX", first_batch()).await;
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn a_replay_reads_a_long_stream_once(db: TestDatabase) {
     outage::fill(&db, "hot");
     let values = values![
@@ -130,7 +130,7 @@ async fn a_replay_reads_a_long_stream_once(db: TestDatabase) {
     assert_reads_at_most(&db, 2 * LINEAR, "replay_facts::OUTBOX_NEIGHBOURS", values).await;
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn the_progress_of_a_parked_projection_is_looked_up_once(db: TestDatabase) {
     outage::fill(&db, "hot");
     db.execute("UPDATE wh_perspective_events SET scheduled_for = 'infinity'")
@@ -142,7 +142,7 @@ async fn the_progress_of_a_parked_projection_is_looked_up_once(db: TestDatabase)
     assert_reads_at_most(&db, ROWS, "rows::ROWS_PERSPECTIVE", values).await;
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn the_heads_of_blocked_streams_are_not_compared_with_all_rows(db: TestDatabase) {
     outage::fill(&db, "empty");
     let heads = select(&db, "message_id FROM wh_outbox WHERE attempts > 0").await;
@@ -150,7 +150,7 @@ async fn the_heads_of_blocked_streams_are_not_compared_with_all_rows(db: TestDat
     assert_reads_at_most(&db, LINEAR, "blocked::OUTBOX_FOLLOWERS", values).await;
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn a_replay_reads_a_long_projection_once(db: TestDatabase) {
     outage::fill(&db, "hot");
     db.execute(
@@ -167,7 +167,7 @@ async fn a_replay_reads_a_long_projection_once(db: TestDatabase) {
     assert_reads_at_most(&db, ROWS, "replay_facts::LATER_ITEMS", values).await;
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn the_claim_window_reads_drained_queues_once(db: TestDatabase) {
     outage::fill(&db, "drained");
     // On larger tables, the planner chooses nested loops by itself.
@@ -183,7 +183,7 @@ async fn the_claim_window_reads_drained_queues_once(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn held_rows_are_not_compared_with_each_other(db: TestDatabase) {
     outage::fill(&db, "empty");
     let keys = select(
@@ -195,7 +195,7 @@ async fn held_rows_are_not_compared_with_each_other(db: TestDatabase) {
     assert_reads_at_most(&db, LINEAR, "stream_holds::POSTPONE wh_outbox", values).await;
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn a_promote_needs_no_statistics_about_its_own_items(db: TestDatabase) {
     outage::fill(&db, "failing");
     record(&db, "park", "message_id, stream_id FROM wh_outbox").await;
@@ -208,7 +208,7 @@ async fn a_promote_needs_no_statistics_about_its_own_items(db: TestDatabase) {
     assert_reads_at_most(&db, ROWS, "promotion::OTHER_TEXTS", values).await;
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn a_stream_that_fills_the_audit_log_is_read_once(db: TestDatabase) {
     outage::fill(&db, "hot");
     record(
@@ -223,7 +223,7 @@ async fn a_stream_that_fills_the_audit_log_is_read_once(db: TestDatabase) {
     assert_reads_at_most(&db, ROWS, "waits::RELEASES", values!["ids" => ids]).await;
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn the_kind_of_a_long_stream_is_looked_up_once(db: TestDatabase) {
     outage::fill(&db, "hot");
     // The planner chooses a bitmap and a sort by itself once most streams are short enough.
@@ -243,7 +243,7 @@ async fn the_kind_of_a_long_stream_is_looked_up_once(db: TestDatabase) {
     .await;
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn the_rows_of_a_parked_stream_are_chosen_without_statistics(db: TestDatabase) {
     outage::fill(&db, "hot");
     record(
@@ -263,7 +263,7 @@ async fn the_rows_of_a_parked_stream_are_chosen_without_statistics(db: TestDatab
     assert_reads_at_most(&db, ROWS, "selection::SELECT_QUARANTINED", values).await;
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn a_step_of_the_waves_reads_its_streams_once(db: TestDatabase) {
     outage::fill(&db, "hot");
     record(&db, "replay", "message_id, stream_id FROM wh_outbox").await;
@@ -279,7 +279,7 @@ async fn a_step_of_the_waves_reads_its_streams_once(db: TestDatabase) {
     assert_reads_at_most(&db, LINEAR, "waves::LINES", values!["streams" => streams]).await;
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn the_parks_of_many_streams_are_looked_up_by_their_rows(db: TestDatabase) {
     outage::fill(&db, "drained");
     db.execute(

@@ -36,7 +36,7 @@ async fn evaluate(db: &TestDatabase, parts: &'static [&str], value: Value) -> Op
     query.fetch_one(&mut db.connect().await).await.unwrap()
 }
 
-#[suite::test(quick, era(EPlus))]
+#[suite::test(quick, era(StandAlone))]
 async fn events_follow_their_versions_and_commands_their_times(db: TestDatabase) {
     let at = |second: &str| format!("2026-01-01T10:00:{second}+00:00");
     let cases = [
@@ -93,7 +93,7 @@ async fn events_follow_their_versions_and_commands_their_times(db: TestDatabase)
     }
 }
 
-#[suite::test(quick, era(EPlus))]
+#[suite::test(quick, era(StandAlone))]
 async fn a_damaged_time_is_null_instead_of_an_error(db: TestDatabase) {
     let parse = async |ts: Value| evaluate(&db, PARSE, json!({"Hops": [{"ts": ts}]})).await;
 

@@ -12,11 +12,9 @@ use crate::support::era::Era;
 async fn a_statement_is_printed_ready_for_explain() {
     let variable = |name, default: &str| std::env::var(name).unwrap_or(default.to_owned());
     let query = find(&variable("WHIZBANG_SQL_NAME", "dead_letters::LIST"));
-    let letter = variable("WHIZBANG_SQL_ERA", "E+")
-        .to_lowercase()
-        .replace('+', "_plus");
-    let era = Era::ALL.into_iter().find(|era| era.letter() == letter);
-    let db = TestDatabase::new(era.expect("the eras are A, B, C, D, E and E+")).await;
+    let name = variable("WHIZBANG_SQL_ERA", "stand-alone").replace(['.', '-'], "_");
+    let era = Era::ALL.into_iter().find(|era| era.name() == name);
+    let db = TestDatabase::new(era.expect("an era, such as 0.4521 or stand-alone")).await;
 
     let mut script = format!("SET search_path = {};\n", search_path_of(&db));
     let mut tables = Vec::from_iter(query.tables.iter().copied().map(Some));

@@ -15,7 +15,10 @@ use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::worker::{RowOutcome, Worker};
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn rows_are_inserted_and_databases_are_isolated(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db
@@ -40,7 +43,10 @@ async fn rows_are_inserted_and_databases_are_isolated(db: TestDatabase) {
     );
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn every_kind_of_row_can_be_inserted(db: TestDatabase) {
     let mut connection = db.connect().await;
     let stream = Uuid::now_v7();
@@ -78,7 +84,10 @@ async fn every_kind_of_row_can_be_inserted(db: TestDatabase) {
     assert_eq!(state, (true, true));
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_change_shows_in_the_checksums(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     assert_eq!(before, db.checksum_wh_tables().await);
@@ -98,7 +107,10 @@ async fn a_change_shows_in_the_checksums(db: TestDatabase) {
     );
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
@@ -160,7 +172,10 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_vanished_worker_keeps_its_leases(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::outbox()).await;
@@ -205,7 +220,7 @@ async fn a_dropped_database_is_gone() {
 
 #[suite::test(quick)]
 async fn a_private_server_comes_back_with_its_rows() {
-    let db = TestDatabase::on_private_server(Era::C).await;
+    let db = TestDatabase::on_private_server(Era::V0_1024).await;
     let id = db.insert(Row::outbox()).await;
     let mut connection = db.connect().await;
     db.cluster().stop();
@@ -218,7 +233,7 @@ async fn a_private_server_comes_back_with_its_rows() {
     );
 }
 
-#[suite::test(quick, era(C))]
+#[suite::test(quick, era(V0_1024))]
 async fn another_role_has_no_rights(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     let options = PgConnectOptions::from_str(&url).unwrap();

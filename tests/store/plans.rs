@@ -30,7 +30,7 @@ fn array(elements: &[impl Display]) -> String {
 
 /// Inserts many outbox and inbox rows, of which one in a hundred has failed often.
 async fn insert_work_rows(db: &TestDatabase) {
-    let state = if db.era() >= Era::D {
+    let state = if db.era() >= Era::V0_2603 {
         "INSERT INTO wh_inbox_state (message_id, received_at, status, attempts)
          SELECT message_id, received_at, 1,
            CASE WHEN source_commit_sequence % 100 = 0 THEN 12 ELSE 0 END FROM wh_inbox;"
@@ -97,10 +97,10 @@ async fn explain(db: &TestDatabase, sql: &str, values: Values) -> String {
     lines.join("\n")
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: TestDatabase) {
     insert_work_rows(&db).await;
-    let inbox_index = if db.era() >= Era::D {
+    let inbox_index = if db.era() >= Era::V0_2603 {
         "idx_inbox_state_stuck_sentinel"
     } else {
         "idx_inbox_stuck_sentinel"
@@ -140,7 +140,7 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
         }
     }
 
-    if db.era() >= Era::D {
+    if db.era() >= Era::V0_2603 {
         // Rows without a state row have no attempts, so a minimum of attempts skips the search for
         // them.
         for min_attempts in [None, Some(10)] {
@@ -151,7 +151,7 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_events_of_projection_items_are_only_read_if_a_filter_needs_them(db: TestDatabase) {
     let plan = explain_query(&db, find_query("verdict_filter::WORK_ROWS"), values![]).await;
     assert!(
@@ -160,7 +160,7 @@ async fn the_events_of_projection_items_are_only_read_if_a_filter_needs_them(db:
     );
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
     insert_work_rows(&db).await;
 
@@ -206,7 +206,7 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase) {
     let schema_name = db.era().dead_letter_schema();
     db.execute(&format!(
@@ -234,7 +234,7 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn failed_rows_are_counted_by_the_index_on_their_status(db: TestDatabase) {
     insert_work_rows(&db).await;
     let values = values!["group_by" => "reason"];
@@ -243,7 +243,7 @@ async fn failed_rows_are_counted_by_the_index_on_their_status(db: TestDatabase) 
     assert!(plan.contains("idx_outbox_status_created_at"), "{plan}");
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
     insert_work_rows(&db).await;
     db.execute(
@@ -270,7 +270,7 @@ async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
     );
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_oldest_message_is_found_without_reading_every_lease(db: TestDatabase) {
     insert_work_rows(&db).await;
     db.execute(
@@ -284,7 +284,7 @@ async fn the_oldest_message_is_found_without_reading_every_lease(db: TestDatabas
     assert!(!plan.contains("idx_outbox_instance_lease"), "{plan}");
 
     // Before era D, no index has the rows without a lease.
-    let scans = usize::from(db.era() < Era::D);
+    let scans = usize::from(db.era() < Era::V0_2603);
     assert_eq!(
         plan.matches("Seq Scan on wh_outbox").count(),
         scans,
@@ -297,7 +297,7 @@ async fn fill_for_an_operation(db: &TestDatabase) {
     insert_work_rows(db).await;
 
     let schema_name = db.era().dead_letter_schema();
-    let (bodies, empty) = if db.era() == Era::B {
+    let (bodies, empty) = if db.era() == Era::V0_962 {
         (", event_data, metadata", ", '{}', '{}'")
     } else {
         ("", "")
@@ -404,13 +404,13 @@ async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, Va
     }
 
     // In era B, no index finds the dead letters of a message.
-    if db.era() != Era::B {
+    if db.era() != Era::V0_962 {
         for name in ["replay::LOCK", "dead_letters::CANDIDATES"] {
             statements.push((sql(name), values!["ids" => few, "has_source_index" => true]));
         }
     }
 
-    if db.era() >= Era::D {
+    if db.era() >= Era::V0_2603 {
         let ids = array(&ids[..10]);
         let values = values!["dead_letters" => ids, "live_instances" => "{}", "streams" => ids];
         statements.push((sql("OUTBOX_NEIGHBOURS"), values));
@@ -421,7 +421,7 @@ async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, Va
 
 /// A chunk's queries must cost the same however much is stored or already done, even with stale
 /// statistics.
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
     fill_for_an_operation(&db).await;
     let operation: Uuid = db
@@ -457,7 +457,7 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
 
 /// Reading all items of another operation for each message takes quadratic time. The planner likes
 /// to do that while it still takes the audit log for empty.
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn outcomes_look_up_the_other_changes_of_each_message(db: TestDatabase) {
     db.execute("ANALYZE whizbang_operator.operations, whizbang_operator.all_items")
         .await;

@@ -91,7 +91,7 @@ pub async fn probe_capabilities(db: &TestDatabase) -> Capabilities {
 
 /// The search path with which whizbang sends its statements.
 pub fn search_path_of(db: &TestDatabase) -> String {
-    if db.era() == Era::B {
+    if db.era() == Era::V0_962 {
         format!("pg_catalog, {SCHEMA}, public")
     } else {
         format!("pg_catalog, {SCHEMA}")
@@ -143,7 +143,7 @@ async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'stat
     assert!(
         errors.is_empty(),
         "on era {}:\n{}",
-        db.era().letter(),
+        db.era().name(),
         errors.join("\n")
     );
 
@@ -156,7 +156,7 @@ async fn every_query_prepares_on_every_era_that_has_what_it_needs() {
     for era in Era::ALL {
         let db = TestDatabase::new(era).await;
         // No fixture has these, so one database gets them.
-        if era == Era::C {
+        if era == Era::V0_1024 {
             db.execute(&format!(
                 "CREATE FUNCTION {SCHEMA}.wh_instance_is_live(uuid) RETURNS boolean
                    LANGUAGE sql AS 'SELECT true';
@@ -250,7 +250,10 @@ fn no_statement_deletes_from_a_shape() {
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_second_session_waits_for_a_locked_row(db: TestDatabase) {
     let available = list_objects(&db).await;
     let rows = [

@@ -9,8 +9,8 @@ use syn::meta::ParseNestedMeta;
 use syn::parse::Parser;
 use syn::{Error, ItemFn, Result};
 
-/// The eras of a test that lists none. Era B had only alphas, and S is the last shape of E.
-const COMMON_ERAS: [&str; 4] = ["C", "D", "S", "EPlus"];
+/// The eras of a test that lists none.
+const COMMON_ERAS: [&str; 4] = ["V0_1024", "V0_2603", "V0_4521", "StandAlone"];
 
 /// Declares a test, which may be `async`.
 ///
@@ -25,9 +25,9 @@ const COMMON_ERAS: [&str; 4] = ["C", "D", "S", "EPlus"];
 ///
 /// | Eras | The other eras |
 /// |---|---|
-/// | `any_era`, `any_era(C, D)` | Are in the full tier, because the rule doesn't depend on the era |
-/// | `each_era`, `each_era(C, D)` | Are in the standard tier, unless the whole test is `full` |
-/// | `era(EPlus)` | There are none |
+/// | `any_era`, `any_era(V0_1024, V0_2603)` | Are in the full tier, because the rule doesn't depend on the era |
+/// | `each_era`, `each_era(V0_1024, V0_2603)` | Are in the standard tier, unless the whole test is `full` |
+/// | `era(StandAlone)` | There are none |
 #[proc_macro_attribute]
 pub fn test(
     arguments: proc_macro::TokenStream,
@@ -196,7 +196,7 @@ fn single_test(tier: Tier, function: &ItemFn) -> TokenStream {
     }
 }
 
-/// Makes tests such as `name::era_c` and `name::era_d_only_in_full`.
+/// Makes tests such as `name::era_0_1024` and `name::era_0_2603_only_in_full`.
 fn era_tests(arguments: &Arguments, function: &ItemFn) -> TokenStream {
     let name = &function.sig.ident;
     let tests = arguments
@@ -207,8 +207,8 @@ fn era_tests(arguments: &Arguments, function: &ItemFn) -> TokenStream {
             } else {
                 ""
             };
-            let letter = era.to_string().replace("Plus", "_plus").to_lowercase();
-            let test = format_ident!("era_{letter}{suffix}");
+            let name = era.to_string().replace("StandAlone", "stand_alone");
+            let test = format_ident!("era_{}{suffix}", name.trim_start_matches('V'));
             let attributes = test_attributes(tier);
 
             quote! {

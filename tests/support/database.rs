@@ -60,9 +60,9 @@ impl TestDatabase {
         let mut maintenance = connect_for_maintenance(&cluster).await;
         let template = template::ensure_for_release(&cluster, &mut maintenance, release).await;
         let era = if release == Release::FIRST {
-            Era::C
+            Era::V0_1024
         } else {
-            Era::EPlus
+            Era::StandAlone
         };
         let db = Self::create(cluster, maintenance, era, &template).await;
         db.grants.expire();
@@ -73,7 +73,7 @@ impl TestDatabase {
     pub async fn empty() -> Self {
         let cluster = Cluster::shared();
         let maintenance = connect_for_maintenance(&cluster).await;
-        Self::create(cluster, maintenance, Era::C, "template0").await
+        Self::create(cluster, maintenance, Era::V0_1024, "template0").await
     }
 
     async fn create(

@@ -68,7 +68,7 @@ pub async fn sweep(db: &TestDatabase, generation: &str) {
 pub async fn deploy(db: &TestDatabase, generation: &str) {
     sweep(db, generation).await;
 
-    if db.era() >= Era::D {
+    if db.era() >= Era::V0_2603 {
         db.execute(
             "SELECT release_held_dead_letter_cohort(cohort.error_fingerprint, 0)
                FROM (SELECT DISTINCT error_fingerprint FROM wh_dead_letters) AS cohort",
@@ -80,7 +80,7 @@ pub async fn deploy(db: &TestDatabase, generation: &str) {
 /// Deletes finished rows, and the dead letters that were recovered more than a week ago. From era S
 /// on, the C# code first dead-letters the inbox rows that have no attempts left (facts §6.35).
 pub async fn run_maintenance(db: &TestDatabase) {
-    if db.era() >= Era::S {
+    if db.era() >= Era::V0_4521 {
         db.execute(&format!(
             "SELECT move_to_dead_letters(gen_random_uuid(), 'wh_inbox', message_id, 5,
                  format('MaintenanceWorker dead-lettered an inbox row: attempts=%s > max=10',

@@ -39,7 +39,7 @@ pub async fn run(
     claimed: &[Uuid],
 ) -> Vec<(Uuid, ChainOutcome)> {
     let unstored = fetch_unstored_events(connection, era).await;
-    if era >= Era::S {
+    if era >= Era::V0_4521 {
         return call_function(connection, instance, claimed, &unstored).await;
     }
 
@@ -57,7 +57,7 @@ pub async fn run(
                 && Some(other.received_at) <= newest_held_at
         });
 
-        let outcome = if era >= Era::E && is_blocked {
+        let outcome = if era >= Era::V0_2624 && is_blocked {
             return_attempt(connection, event).await
         } else {
             store(connection, era, event).await
@@ -132,7 +132,7 @@ async fn return_attempt(connection: &mut PgConnection, event: &UnstoredEvent) ->
 
 async fn store(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -> ChainOutcome {
     // Era B keeps bodies in the event store itself.
-    let (body_columns, body) = if era == Era::B {
+    let (body_columns, body) = if era == Era::V0_962 {
         (", event_data, metadata", ", '{}', '{}'")
     } else {
         ("", "")
@@ -154,7 +154,7 @@ async fn store(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -
         .bind(event.origin_sequence);
     query.execute(&mut *connection).await.unwrap();
 
-    if era >= Era::D {
+    if era >= Era::V0_2603 {
         let mark = "UPDATE wh_inbox_state SET chain_emitted_at = now() WHERE message_id = $1";
         sqlx::query(mark)
             .bind(event.message_id)

@@ -207,14 +207,14 @@ impl<'d> LivingService<'d> {
 
     /// Does what the outbox's worker does (facts §18.1, §18.2).
     async fn publish(&mut self, worker: &mut Worker, streams: &[Uuid]) -> usize {
-        let call = if self.db.era() == Era::EPlus {
+        let call = if self.db.era() == Era::StandAlone {
             "fetch_outbox_batch_in_stream_order($1, $2)"
         } else {
             "fetch_outbox_batch($1, $2) ORDER BY stream_id, message_id"
         };
         let fetched: Vec<FetchedMessage> = self.fetch(worker, "*", call, streams).await;
 
-        if self.broker == Broker::Down && self.db.era() >= Era::E {
+        if self.broker == Broker::Down && self.db.era() >= Era::V0_2624 {
             let renew = sqlx::query(
                 "UPDATE wh_outbox SET lease_expiry = now() + interval '5 minutes'
                  WHERE message_id = ANY ($1)",
@@ -257,7 +257,7 @@ impl<'d> LivingService<'d> {
         self.finish(worker, tables::WorkTable::Outbox, sent).await;
 
         // From era D on, the first failure returns the rest of the stream.
-        if self.db.era() >= Era::D {
+        if self.db.era() >= Era::V0_2603 {
             failures.truncate(1);
         }
         for (id, error) in failures {
@@ -279,7 +279,7 @@ impl<'d> LivingService<'d> {
         let mut items: Vec<(Uuid, Uuid, String, Uuid)> = self
             .fetch(worker, columns, "get_stream_events($2, $1)", streams)
             .await;
-        if self.db.era() < Era::EPlus {
+        if self.db.era() < Era::StandAlone {
             items.sort_by_key(|&(_, stream, _, event)| (stream, event));
         }
 
@@ -322,19 +322,19 @@ pub async fn install_worker_functions(db: &TestDatabase) -> &'static str {
 }
 
 fn stand_ins(era: Era) -> String {
-    let run_arguments = if era >= Era::D {
+    let run_arguments = if era >= Era::V0_2603 {
         ", p_outbox_run_length, p_max_streams"
     } else {
         ""
     };
-    let is_runnable = if era >= Era::S {
+    let is_runnable = if era >= Era::V0_4521 {
         "stream_id IS NOT NULL AND (NOT is_event OR chain_emitted_at IS NOT NULL)"
     } else {
         "true"
     };
 
     // Before era E+, the workers sort by message id alone.
-    let (outbox_position, inbox_position, event_version) = if era == Era::EPlus {
+    let (outbox_position, inbox_position, event_version) = if era == Era::StandAlone {
         ("emission_position", "i.arrival_position", "e.version")
     } else {
         ("message_id", "r.message_id", "NULL::integer")

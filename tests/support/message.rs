@@ -80,7 +80,7 @@ impl Message {
     /// On the newest era, the ids of a stream descend, so that a test fails if anything relies on
     /// them. Earlier workers send by id, so there they ascend.
     pub fn new(kind: MessageKind, stream: Uuid, number: i32) -> Self {
-        let id = if TestRun::current().era == Some(Era::EPlus) {
+        let id = if TestRun::current().era == Some(Era::StandAlone) {
             descending_id(stream, number)
         } else {
             Uuid::now_v7()
@@ -229,7 +229,7 @@ impl Message {
 
     /// Imports the message as if from a broker's dead-letter queue. Returns the dead letter's id.
     pub async fn import(&self, db: &TestDatabase, options: BrokerImport) -> Uuid {
-        assert!(db.era() >= Era::C, "era B imports nothing");
+        assert!(db.era() >= Era::V0_1024, "era B imports nothing");
 
         let name = self.kind.type_name();
         let message_type = if options.has_envelope_type {

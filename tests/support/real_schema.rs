@@ -141,9 +141,9 @@ fn check(dump: &str) -> Result<&str, String> {
 /// Tells the eras apart by their signs (facts §0).
 fn detect_era(dump: &str) -> Result<Era, &'static str> {
     if pattern(r#"(?m)^\s+"?emission_position"? bigint"#).is_match(dump) {
-        Ok(Era::EPlus)
+        Ok(Era::StandAlone)
     } else if pattern(r#"(?m)^CREATE TABLE [^.]+\."?wh_receptor_handled"? \("#).is_match(dump) {
-        Ok(Era::S)
+        Ok(Era::V0_4521)
     } else {
         Err(
             "its service is older than Whizbang 0.4521.0, because it has no table \
@@ -171,7 +171,7 @@ GRANT SELECT ON TABLE shop.wh_outbox TO app;
 
     let Dump { era, script } = adapt(dump.as_bytes()).unwrap();
 
-    assert_eq!(era, Era::EPlus);
+    assert_eq!(era, Era::StandAlone);
     assert_eq!(script.matches(SCHEMA).count(), 5, "{script}");
     assert!(script.contains("workshop.tools") && !script.contains("app"));
 }
@@ -179,7 +179,7 @@ GRANT SELECT ON TABLE shop.wh_outbox TO app;
 #[test]
 fn a_dump_of_the_newest_release_replaces_era_s() {
     let dump = "CREATE TABLE shop.wh_outbox (\n);\nCREATE TABLE shop.wh_receptor_handled (\n);\n";
-    assert_eq!(adapt(dump.as_bytes()).unwrap().era, Era::S);
+    assert_eq!(adapt(dump.as_bytes()).unwrap().era, Era::V0_4521);
 }
 
 #[test]

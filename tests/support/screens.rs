@@ -30,14 +30,14 @@ impl Screens {
 
     /// For screens that differ between eras. List the eras in which they change, oldest first.
     ///
-    /// With `&[Era::D]`, the test has the snapshots `before_era_d` and `since_era_d`.
+    /// With `&[Era::V0_2603]`, the test has the snapshots `before_era_0_2603` and `since_era_0_2603`.
     pub fn changing_in(changes: &[Era]) -> Self {
         let TestRun { function, era, .. } = TestRun::current();
         let era = era.expect("a test that runs on several eras");
 
         let variant = match changes.iter().rfind(|change| **change <= era) {
-            Some(change) => format!("since_era_{}", change.letter()),
-            None => format!("before_era_{}", changes[0].letter()),
+            Some(change) => format!("since_era_{}", change.name()),
+            None => format!("before_era_{}", changes[0].name()),
         };
         Self::named(format!("{function}.{variant}"))
     }

@@ -41,7 +41,7 @@ pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era)
         return name.clone();
     }
 
-    let schema = ensure_built(cluster, maintenance, era.letter(), async |url| {
+    let schema = ensure_built(cluster, maintenance, era.name(), async |url| {
         let mut connection = connect(url).await;
         match real_schema::script().filter(|_| real_schema::replaces(era)) {
             Some(dump) => create_real_schema(cluster, url, &mut connection, dump).await,
@@ -197,8 +197,8 @@ async fn create_era_schema(connection: &mut PgConnection, era: Era) {
         .unwrap();
 
     let era_fixture = match era {
-        Era::S => repo_path("src/demo/sql/era_s.sql"),
-        _ => repo_path("tests/fixtures").join(format!("era_{}.sql", era.letter())),
+        Era::V0_4521 => repo_path("src/demo/sql/era_s.sql"),
+        _ => repo_path("tests/fixtures").join(format!("era_{}.sql", era.name())),
     };
     if era_fixture.exists() {
         execute(connection, &format!("SET search_path = {SCHEMA}, public")).await;
@@ -208,7 +208,7 @@ async fn create_era_schema(connection: &mut PgConnection, era: Era) {
     if era.shape() < SchemaShape::Corrected {
         execute(connection, CORRECTIONS).await;
     }
-    if matches!(era, Era::D | Era::E) {
+    if matches!(era, Era::V0_2603 | Era::V0_2624) {
         execute(connection, INDEXES).await;
     }
 }

@@ -71,7 +71,7 @@ impl TestRun {
 impl fmt::Display for TestRun {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.era {
-            Some(era) => write!(formatter, "{}::era_{}", self.function, era.letter()),
+            Some(era) => write!(formatter, "{}::era_{}", self.function, era.name()),
             None => formatter.write_str(self.function),
         }
     }

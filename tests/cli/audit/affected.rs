@@ -36,13 +36,15 @@ fn order(number: usize) -> Value {
     json!({"p": {"OrderNumber": format!("SO-{number}"), "Channel": "web"}, "h": []})
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_wrong_replay_is_traced_to_its_orders(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     let messages = [(); 3].map(|()| Uuid::now_v7());
     for (number, message) in messages.into_iter().enumerate() {
-        let letter = DeadLetter::outbox_in_era_e().source(message).with_tenant();
+        let letter = DeadLetter::outbox_since_0_2624()
+            .source(message)
+            .with_tenant();
         db.insert(letter.body(order(number))).await;
     }
 
@@ -101,11 +103,11 @@ async fn a_wrong_replay_is_traced_to_its_orders(db: TestDatabase) {
     assert_eq!(list_affected(&db, &replay, columns), before);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_purge_does_not_change_what_happened(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [sent, failed] = [(); 2].map(|()| Uuid::now_v7());
-    let letter = |message: Uuid| DeadLetter::outbox_in_era_e().source(message);
+    let letter = |message: Uuid| DeadLetter::outbox_since_0_2624().source(message);
     db.insert(letter(sent)).await;
     let replaced = db.insert(letter(failed)).await;
 
@@ -165,7 +167,7 @@ async fn a_purge_does_not_change_what_happened(db: TestDatabase) {
     assert_eq!(count_outcomes(&db, &replay)["maybe_deleted"], 2);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_purge_hides_neither_damage_nor_a_later_failure(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [damaged, failed] = [(); 2].map(|()| Uuid::now_v7());
@@ -192,9 +194,9 @@ async fn a_purge_hides_neither_damage_nor_a_later_failure(db: TestDatabase) {
     assert_eq!(counts["dead_again"], 1);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_message_that_the_service_discarded_has_not_run(db: TestDatabase) {
-    let letter = db.insert(DeadLetter::outbox_in_era_e()).await;
+    let letter = db.insert(DeadLetter::outbox_since_0_2624()).await;
     let retry = change(
         &db,
         &format!("dlq retry-by-service {letter} --allow-unknown-order"),
@@ -215,11 +217,11 @@ async fn a_message_that_the_service_discarded_has_not_run(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_operators_note_is_not_taken_for_a_discard(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let message = Uuid::now_v7();
-    let letter = DeadLetter::outbox_in_era_e().source(message);
+    let letter = DeadLetter::outbox_since_0_2624().source(message);
     let letter = db.insert(letter).await;
     change(&db, &format!("dlq note {letter} not-auto-discarded"));
 
@@ -257,7 +259,7 @@ async fn an_outcome_without_evidence_claims_no_success(db: TestDatabase) {
     assert_eq!(outcome(&park), "left the queue");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_large_change_is_abridged_but_can_be_listed_in_full(db: TestDatabase) {
     for _ in 0..24 {
         db.insert(DeadLetter::outbox()).await;

@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::{audit, record_operations, verify_audit};
 use crate::support::database::TestDatabase;
 
-#[suite::test(quick, era(C))]
+#[suite::test(quick, era(V0_1024))]
 async fn the_export_holds_every_record_as_it_was_hashed(db: TestDatabase) {
     let operations = record_operations(&db, 3).await;
 
@@ -44,7 +44,7 @@ async fn the_export_holds_every_record_as_it_was_hashed(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn the_record_of_a_long_chain_is_read_in_pages(db: TestDatabase) {
     db.execute(
         "DO $$ DECLARE v_id uuid; BEGIN FOR n IN 1..350 LOOP

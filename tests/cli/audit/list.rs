@@ -94,7 +94,7 @@ async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
     assert_eq!(audit(&db, &["list", "--action", "explode"]).status, 2);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_suggestion_to_list_everything_keeps_the_filter(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox()).await;
     change_dead_letter(&db, "hold", letter, &[]);
@@ -162,7 +162,7 @@ async fn a_list_shows_what_was_undone(db: TestDatabase) {
     assert_eq!((items("done"), items("skipped")), (1, 0));
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_record_cannot_control_the_terminal(db: TestDatabase) {
     db.execute(
         r"WITH o AS (

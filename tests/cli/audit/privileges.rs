@@ -7,7 +7,7 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 
-#[suite::test(quick, era(C))]
+#[suite::test(quick, era(V0_1024))]
 async fn even_the_owner_cannot_change_the_record(db: TestDatabase) {
     record_operations(&db, 1).await;
 
@@ -36,7 +36,7 @@ async fn even_the_owner_cannot_change_the_record(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn an_operator_can_append_only_own_records_to_the_real_chain(db: TestDatabase) {
     record_operations(&db, 1).await;
     let (role, url) = db.create_role().await;

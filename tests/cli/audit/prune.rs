@@ -209,7 +209,7 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
     verify(&db, 0);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn images_that_an_open_undo_needs_are_kept(db: TestDatabase) {
     let mut screens = Screens::new();
     let parked = park_and_delete(&db).await;
@@ -254,7 +254,7 @@ async fn a_dry_run_reports_and_changes_nothing(db: TestDatabase) {
     assert_eq!(count_images(&db).await, before);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn the_configuration_says_how_long_images_stay(db: TestDatabase) {
     park_and_delete(&db).await;
     backdate_operations(&db).await;
@@ -378,7 +378,7 @@ async fn a_prune_hides_no_change() {
     let replica = "SET session_replication_role = replica;";
 
     // An operation that was tampered with before the prune is reported and not pruned.
-    let db = TestDatabase::new(Era::C).await;
+    let db = TestDatabase::new(Era::V0_1024).await;
     let parked = park_and_delete(&db).await;
     backdate_operations(&db).await;
 
@@ -401,7 +401,7 @@ async fn a_prune_hides_no_change() {
         // Without its proof, a prune looks like tampering.
         "DELETE FROM whizbang_operator.pruned",
     ] {
-        let db = TestDatabase::new(Era::C).await;
+        let db = TestDatabase::new(Era::V0_1024).await;
         let parked = park_and_delete(&db).await;
         backdate_operations(&db).await;
         prune(&db, &[]).expect_status(0);
@@ -414,7 +414,7 @@ async fn a_prune_hides_no_change() {
     }
 
     // A row in `pruned` that no prune in the hash chain backs is detected.
-    let db = TestDatabase::new(Era::C).await;
+    let db = TestDatabase::new(Era::V0_1024).await;
     let parked = park_and_delete(&db).await;
     let other = park_and_delete(&db).await;
     db.execute(&format!(
@@ -428,7 +428,7 @@ async fn a_prune_hides_no_change() {
     assert_eq!(verify(&db, 1)["data"][0]["operation_id"], parked);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn after_a_prune_only_the_broken_record_is_named(db: TestDatabase) {
     park_and_delete(&db).await;
     backdate_operations(&db).await;
@@ -447,7 +447,7 @@ async fn after_a_prune_only_the_broken_record_is_named(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn only_a_prune_may_remove_images(db: TestDatabase) {
     let parked = park_and_delete(&db).await;
     let refused = |sql: &str, error: &str| {

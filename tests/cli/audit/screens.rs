@@ -11,7 +11,7 @@ fn run_on_terminal(db: &TestDatabase, line: &str) -> Output {
     command.run_on_terminal().expect_status(0)
 }
 
-#[suite::test(quick, era(C))]
+#[suite::test(quick, era(V0_1024))]
 async fn the_list_leads_to_what_a_change_did(db: TestDatabase) {
     let mut screens = Screens::new();
     screens.add(&run_on_terminal(&db, "audit list"));

@@ -95,7 +95,7 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
             .collect();
         let mut expected =
             BTreeSet::from(["scheduled_for", "instance_id", "lease_expiry", "attempts"]);
-        if table == WorkTable::Perspective && db.era() >= Era::D {
+        if table == WorkTable::Perspective && db.era() >= Era::V0_2603 {
             expected.insert("failures");
         }
         assert_eq!(names, expected, "{table:?}");
@@ -116,7 +116,7 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
 
     let id = db.insert(DeadLetter::outbox()).await;
     let replay = ["replay", "--allow-lossy", "--allow-out-of-order"];
-    let status = if db.era() >= Era::E {
+    let status = if db.era() >= Era::V0_2624 {
         "recovering"
     } else {
         "recovered"
@@ -153,7 +153,7 @@ async fn bodies_are_shown_only_with_raw(db: TestDatabase) {
     assert!(raw.contains("the-body") && raw.contains("s3cret"), "{raw}");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn changed_columns_are_redacted_by_the_configured_keys(db: TestDatabase) {
     let id = db
         .insert(Row::outbox().column("scheduled_for", "2077-01-01T12:00:00Z"))

@@ -33,7 +33,7 @@ async fn an_untouched_audit_verifies(db: TestDatabase) {
 
 /// Tampers with the record as its owner, with triggers off, and checks what `audit verify` reports.
 async fn assert_tampering_is_found(sql: &str, record: Value, code: &str) -> String {
-    let db = TestDatabase::new(Era::C).await;
+    let db = TestDatabase::new(Era::V0_1024).await;
     record_operations(&db, 5).await;
     assert_eq!(verify_audit(&db)["result"], "whole");
 
@@ -152,7 +152,7 @@ async fn a_lost_head_is_named() {
     assert_tampering_is_found("DELETE FROM audit_head", Value::Null, "head").await;
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_long_verification_shows_its_progress(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await.to_string();
     Whizbang::new(&db)

@@ -113,7 +113,7 @@ async fn an_acknowledgement_silences_a_check_until_it_gets_worse(db: TestDatabas
 #[suite::test]
 async fn an_acknowledgement_is_recorded_only_after_a_yes() {
     // No instance is alive, so the check is critical.
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let ack = Whizbang::new(&db).args([
         "check",
         "--ack",
@@ -145,7 +145,7 @@ fn acknowledge(db: &TestDatabase, args: &[&str]) {
 
 #[suite::test]
 async fn an_acknowledgement_covers_only_its_own_causes_and_outage() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let status = || run_check(&db, &["dead-letters"]).status;
     let add =
         async |error: &str, when: &str| db.insert(DeadLetter::outbox().error(error).at(when)).await;
@@ -181,7 +181,7 @@ async fn an_acknowledgement_covers_only_its_own_causes_and_outage() {
 
 #[suite::test]
 async fn an_acknowledgement_ends_when_a_read_only_job_sees_its_problem_clear() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let (role, url) = db.create_role().await;
     let grants = Whizbang::new(&db)
         .by_owner()

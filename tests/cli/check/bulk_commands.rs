@@ -43,7 +43,7 @@ fn run(db: &TestDatabase, line: &str) -> Output {
     Whizbang::new(db).args(line.split(' ')).run()
 }
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(each_era(V0_2603, StandAlone))]
 async fn failed_and_overdue_runs_are_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     set_up(&db).await;
@@ -61,7 +61,7 @@ async fn failed_and_overdue_runs_are_reported(db: TestDatabase) {
     run(&db, "check").expect_status(0);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_role_that_cannot_read_the_runs_is_only_warned(db: TestDatabase) {
     if real_schema::skip_stand_alone_test() {
         return;
@@ -89,7 +89,7 @@ async fn a_role_that_cannot_read_the_runs_is_only_warned(db: TestDatabase) {
     run("check bulk-commands").expect_status(3);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_service_without_runs_has_no_failed_ones(db: TestDatabase) {
     Screens::new().add(&run(&db, "check bulk-commands").expect_status(0));
 }

@@ -8,7 +8,7 @@ use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(quick, era(C))]
+#[suite::test(quick, era(V0_1024))]
 async fn any_failure_gives_the_unknown_state(db: TestDatabase) {
     let whizbang = || Whizbang::new(&db).args(["check"]);
 
@@ -120,7 +120,7 @@ async fn a_check_whose_query_fails_is_unknown_and_the_others_still_run(db: TestD
     assert_eq!(answer.ok_count(), 8, "{answer:#?}");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_check_that_fails_on_a_busy_server_stops_no_other(db: TestDatabase) {
     make_healthy(&db).await;
     db.execute("ALTER TABLE wh_dead_letters RENAME COLUMN recovered_at TO was_recovered_at")
@@ -138,7 +138,7 @@ async fn a_check_that_fails_on_a_busy_server_stops_no_other(db: TestDatabase) {
     assert_eq!(answer.ok_count(), 11, "{answer:#?}");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_statement_that_takes_too_long_is_unknown(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
 
@@ -177,7 +177,7 @@ async fn a_statement_that_takes_too_long_is_unknown(db: TestDatabase) {
 }
 
 /// The server hangs either immediately or after two round trips.
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn check_answers_in_time_when_the_server_hangs(db: TestDatabase) {
     for (unreachable, status) in [(&[][..], 3), (&["--unreachable", "critical"], 2)] {
         for round_trips in [0, 2] {

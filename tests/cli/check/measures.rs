@@ -154,7 +154,7 @@ fn resolve_all_findings(db: &TestDatabase) {
         .expect_status(0);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn open_findings_count_by_severity(db: TestDatabase) {
     let mut screens = Screens::new();
     let run = |config: &str, args: &[&str]| Whizbang::new(&db).config(config).args(args).run();
@@ -235,7 +235,7 @@ async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
     assert_eq!(run_check(&db, &["parked-overdue"]).status, 0);
 
     // Two hours go by.
-    let inbox = if db.era() >= Era::D {
+    let inbox = if db.era() >= Era::V0_2603 {
         "wh_inbox_state"
     } else {
         "wh_inbox"
@@ -276,7 +276,7 @@ async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
 
 #[suite::test]
 async fn the_end_of_the_audit_is_verified_in_bounded_time() {
-    let db = TestDatabase::new(Era::C).await;
+    let db = TestDatabase::new(Era::V0_1024).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     Whizbang::new(&db)
         .args(["dlq", "note", &id, "text", "--reason", "r", "--yes"])
@@ -313,7 +313,7 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
         format!("DELETE FROM audit WHERE sequence = {last}"),
         "DELETE FROM audit_head".to_owned(),
     ] {
-        let db = TestDatabase::new(Era::C).await;
+        let db = TestDatabase::new(Era::V0_1024).await;
         let id = db.insert(DeadLetter::outbox()).await.to_string();
         Whizbang::new(&db)
             .args(["dlq", "note", &id, "text", "--reason", "r", "--yes"])

@@ -82,7 +82,7 @@ async fn critical_outranks_unknown_which_outranks_warning(db: TestDatabase) {
     screens.add_part(&worst.output, "status line", &worst.status_line);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn several_services_share_one_result(db: TestDatabase) {
     add_billing_service(&db).await;
     db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m"))

@@ -12,7 +12,7 @@ fn overview(db: &TestDatabase) -> Whizbang {
     Whizbang::new(db).args(["overview"])
 }
 
-#[suite::test(quick, each_era(S, EPlus))]
+#[suite::test(quick, each_era(V0_4521, StandAlone))]
 async fn a_retry_that_has_been_due_for_a_day_needs_attention(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -44,7 +44,7 @@ async fn a_retry_that_has_been_due_for_a_day_needs_attention(db: TestDatabase) {
     assert!(format!("{preview:?}").contains("due for 5d"), "{preview:?}");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn only_a_recent_give_up_without_a_disposition_needs_attention(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -58,7 +58,7 @@ async fn only_a_recent_give_up_without_a_disposition_needs_attention(db: TestDat
     screens.add(&overview(&db).run());
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_configured_invariant_that_was_never_checked_is_not_ok(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     assert_eq!(run_check(&db, &[]).status, 0, "a fresh installation is OK");
@@ -77,7 +77,7 @@ async fn a_configured_invariant_that_was_never_checked_is_not_ok(db: TestDatabas
     run("check").expect_status(0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_check_whose_table_cant_be_read_is_unknown(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let (role, url) = db.create_role().await;

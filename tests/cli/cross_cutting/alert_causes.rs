@@ -54,7 +54,7 @@ fn follow_post(db: &TestDatabase, command: &Value, verb: &str) -> Value {
 
 #[suite::test]
 async fn a_new_cause_is_posted_with_the_command_that_says_what_to_do() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let webhook = Webhook::start();
     add_dead_letters(&db, 3, TIMEOUT, "small").await;
     assert_eq!(check(&db, &webhook, &["dead-letters"]).len(), 1);
@@ -94,7 +94,7 @@ async fn a_new_cause_is_posted_with_the_command_that_says_what_to_do() {
 
 #[suite::test]
 async fn a_post_says_if_no_job_will_replay_the_messages() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox().needs_decision().error(TIMEOUT))
         .await;
 
@@ -104,7 +104,7 @@ async fn a_post_says_if_no_job_will_replay_the_messages() {
 
 #[suite::test]
 async fn poison_messages_are_posted_by_cause_too() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let webhook = Webhook::start();
     let add_poison = async |error: &str| {
         let row = WorkTable::Outbox.row().attempts(12).failed(error);
@@ -138,7 +138,7 @@ async fn poison_messages_are_posted_by_cause_too() {
 
 #[suite::test]
 async fn a_post_says_where_it_is_from_and_has_the_number_of_its_check() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let webhook = Webhook::start();
     add_dead_letters(&db, 2, TIMEOUT, "small").await;
     db.insert(DeadLetter::outbox().reason(2)).await;
@@ -172,7 +172,7 @@ async fn a_post_says_where_it_is_from_and_has_the_number_of_its_check() {
 
 #[suite::test]
 async fn jobs_that_count_differently_keep_their_own_state() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let webhook = Webhook::start();
     add_dead_letters(&db, 1, TIMEOUT, "small").await;
     let row = WorkTable::Outbox.row().attempts(12).failed(TIMEOUT);
@@ -190,7 +190,7 @@ async fn jobs_that_count_differently_keep_their_own_state() {
 
 #[suite::test]
 async fn a_post_does_not_call_a_message_transient_that_must_run_only_once() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let webhook = Webhook::start();
     let at_most_once = 1;
     let letter = DeadLetter::outbox().error(TIMEOUT);

@@ -53,7 +53,7 @@ fn doctor_finding(output: &Output) -> Option<Value> {
         .find(|it| it["check"] == "max-attempts")
 }
 
-#[suite::test(quick, each_era(C, S, EPlus))]
+#[suite::test(quick, each_era(V0_1024, V0_4521, StandAlone))]
 async fn a_row_that_is_retried_past_the_limit_ends_every_forecast_of_its_table(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -77,7 +77,7 @@ async fn a_row_that_is_retried_past_the_limit_ends_every_forecast_of_its_table(d
     run(&db, &format!("retry {endless} --yes")).expect_status(0);
 }
 
-#[suite::test(each_era(C, S))]
+#[suite::test(each_era(V0_1024, V0_4521))]
 async fn parking_the_row_that_disproves_the_limit_brings_no_forecast_back(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     db.insert(backing_off(Row::outbox(), 10)).await;
@@ -89,7 +89,7 @@ async fn parking_the_row_that_disproves_the_limit_brings_no_forecast_back(db: Te
     run(&db, &format!("unpark {endless} --yes")).expect_status(0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn an_outage_an_operators_time_and_an_items_eleventh_failure_prove_nothing(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     db.insert(Row::outbox().attempts(30).leased_by(instance, "4m"))
@@ -108,7 +108,7 @@ async fn an_outage_an_operators_time_and_an_items_eleventh_failure_prove_nothing
     assert_eq!(finding["status"], "warning");
 }
 
-#[suite::test(each_era(C, S))]
+#[suite::test(each_era(V0_1024, V0_4521))]
 async fn an_inbox_message_without_a_limit_is_said_to_be_deleted(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -136,7 +136,7 @@ async fn an_inbox_message_without_a_limit_is_said_to_be_deleted(db: TestDatabase
     }
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_lower_limit_guards_and_alerts_sooner(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let id = db.insert(backing_off(Row::outbox(), 3)).await;
@@ -148,7 +148,7 @@ async fn a_lower_limit_guards_and_alerts_sooner(db: TestDatabase) {
     run_with_limit(&db, "3", &format!("{retry} --max-attempts 4")).expect_status(0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn each_table_has_the_limit_that_the_profile_gives_it(db: TestDatabase) {
     let outbox = db.insert(Row::outbox().attempts(12).failed(ERROR)).await;
     let inbox = db.insert(Row::inbox().attempts(12).failed(ERROR)).await;
@@ -162,7 +162,7 @@ async fn each_table_has_the_limit_that_the_profile_gives_it(db: TestDatabase) {
     run_with_limit(&db, limit, &park).expect_status(0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn doctor_names_the_key_if_the_dead_letters_show_another_limit(db: TestDatabase) {
     let letter = |attempts: i32| {
         DeadLetter::inbox()
@@ -182,7 +182,7 @@ async fn doctor_names_the_key_if_the_dead_letters_show_another_limit(db: TestDat
     assert_eq!(doctor("10"), None);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn an_invalid_limit_is_a_configuration_error(db: TestDatabase) {
     let mut screens = Screens::new();
     for limit in ["0", "'none'", "{ outbx = 3 }", "{ inbox = 2.5 }"] {

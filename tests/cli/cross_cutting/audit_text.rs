@@ -5,7 +5,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn text_over_the_limit_is_a_usage_error(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await.to_string();
@@ -46,7 +46,7 @@ async fn text_over_the_limit_is_a_usage_error(db: TestDatabase) {
         .expect_status(0);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_plan_with_a_longer_reason_from_an_earlier_version_can_be_applied(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let planned = Whizbang::new(&db)

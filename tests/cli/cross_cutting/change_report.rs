@@ -42,7 +42,7 @@ fn without_os_error(stderr: &str) -> String {
 
 #[suite::test(each_era)]
 async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::S]);
+    let mut screens = Screens::changing_in(&[Era::V0_4521]);
     let row = insert_waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();
     let generation = ["--generation", GENERATION];
@@ -312,14 +312,15 @@ fn assert_dry_run_predicts(
     }
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
     // The snapshot lists the privileges that the stand-alone schema's functions need.
     if real_schema::skip_stand_alone_test() {
         return;
     }
 
-    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::S, Era::EPlus]);
+    let mut screens =
+        Screens::changing_in(&[Era::V0_1024, Era::V0_2603, Era::V0_4521, Era::StandAlone]);
     let row = insert_waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();
     let verbs: [&[&str]; 4] = [

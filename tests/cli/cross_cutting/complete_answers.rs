@@ -24,7 +24,7 @@ async fn list_held(db: &TestDatabase) -> Vec<Uuid> {
     .await
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_list_that_is_cut_off_says_how_to_get_all(db: TestDatabase) {
     for _ in 0..51 {
         db.insert(DeadLetter::outbox()).await;
@@ -43,7 +43,7 @@ async fn a_list_that_is_cut_off_says_how_to_get_all(db: TestDatabase) {
     assert_eq!(run(&db, "dlq list -o csv --limit 5 -q").stderr, "");
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(each_era(V0_1024, StandAlone))]
 async fn values_of_one_path_are_alternatives_also_for_projections(db: TestDatabase) {
     for (order, shop) in [("A", 1), ("B", 1), ("B", 2), ("C", 1)] {
         db.insert(with_payload(&json!({"Order": order, "Shop": shop})))
@@ -64,7 +64,7 @@ async fn values_of_one_path_are_alternatives_also_for_projections(db: TestDataba
     assert_eq!(count(&format!("{either} --where payload.Shop=1")), 2);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_table_gives_only_its_id_column(db: TestDatabase) {
     let mentioned = db.insert(DeadLetter::outbox()).await;
     let letter = with_payload(&json!({"CausedBy": mentioned})).message_type("Receipt");
@@ -98,7 +98,7 @@ async fn a_table_gives_only_its_id_column(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn find_begins_with_its_verdict(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let payload = json!({"Order": "SO-7"});
@@ -138,7 +138,7 @@ async fn find_begins_with_its_verdict(db: TestDatabase) {
     assert!(verdict().starts_with("SO-7 is held up"));
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn find_reports_an_order_whose_saga_is_stuck(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Row::stored_event(stream, 1).column("event_data", json!({"Order": "SO-7"}));
@@ -159,7 +159,7 @@ async fn find_reports_an_order_whose_saga_is_stuck(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn find_advises_on_the_dead_letter_that_needs_a_person(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = |key: &str| with_payload(&json!({key: "SO-7"})).stream(stream);
@@ -190,7 +190,7 @@ fn config_check_warns_about_every_profile() {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_refused_approver_is_not_told_to_get_write_access(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('hold', 0)")
@@ -213,7 +213,7 @@ async fn a_refused_approver_is_not_told_to_get_write_access(db: TestDatabase) {
     refused.assert_stderr_contains("--approver");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_list_says_how_many_rows_lack_a_payload_field(db: TestDatabase) {
     for payload in [
         json!({"Order": "A", "Sum": 1}),

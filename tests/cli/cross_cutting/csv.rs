@@ -7,7 +7,7 @@ use crate::support::era::Era;
 
 #[suite::test(quick)]
 async fn csv_escapes_formulas_unless_it_has_to_be_exact() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let formula = "=HYPERLINK(A1)";
     db.insert(DeadLetter::outbox().error(formula)).await;
 

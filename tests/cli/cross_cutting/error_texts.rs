@@ -10,7 +10,7 @@ use crate::support::row::Row;
 
 #[suite::test]
 async fn errors_that_differ_only_in_a_number_can_have_different_verdicts() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     for (status, code) in [(503, 71), (503, 72), (503, 73), (400, 71)] {
         db.insert(
             DeadLetter::outbox()
@@ -40,7 +40,7 @@ async fn errors_that_differ_only_in_a_number_can_have_different_verdicts() {
 
 #[suite::test]
 async fn find_ignores_case_and_json_escapes() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let text = "Say \"Hi\" to C:\\Größe 山田";
     db.insert(DeadLetter::outbox().body(json!({"p": {"note": text}})))
         .await;

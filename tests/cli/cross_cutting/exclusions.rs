@@ -111,7 +111,7 @@ async fn work_rows_are_excluded_by_type_projection_and_tenant(db: TestDatabase) 
 
 #[suite::test]
 async fn an_unmatched_exclusion_is_reported_and_selects_nothing_by_itself() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(letter(PAYMENT, "acme")).await;
 
     let mut screens = Screens::new();
@@ -123,7 +123,7 @@ async fn an_unmatched_exclusion_is_reported_and_selects_nothing_by_itself() {
 
 #[suite::test]
 async fn an_exclusion_that_narrowly_misses_changes_nothing() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(letter(PAYMENT, "nordwind")).await;
     db.insert(letter(PARCEL, "acme")).await;
     let row = Row::inbox().message_type(PAYMENT);
@@ -152,7 +152,7 @@ async fn an_exclusion_that_narrowly_misses_changes_nothing() {
 
 #[suite::test]
 async fn an_exclusion_without_matches_today_works_and_warns_first() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(letter(PAYMENT, "acme")).await;
     db.insert(letter(PARCEL, "acme")).await;
     db.insert(Row::outbox().message_type("Shop.CapturePaymentV2, Shop"))
@@ -177,7 +177,7 @@ async fn an_exclusion_without_matches_today_works_and_warns_first() {
     );
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn an_excluded_dead_letter_still_blocks_the_rest_of_its_stream(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for message_type in [PAYMENT, PARCEL] {

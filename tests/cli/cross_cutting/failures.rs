@@ -117,7 +117,7 @@ fn an_unreachable_server_is_reported() {
     add_error(&mut screens, &output, 8);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_wrong_password_is_reported_but_not_shown(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut url = url::Url::parse(&db.tcp_url()).unwrap();
@@ -181,7 +181,7 @@ async fn one_of_several_schemas_must_be_named(db: TestDatabase) {
 
 #[suite::test(each_era)]
 async fn a_role_without_privileges_is_refused(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D]);
+    let mut screens = Screens::changing_in(&[Era::V0_2603]);
     let id = db.insert(Row::outbox()).await;
     let (role, url) = db.create_role().await;
     let before = db.checksum_wh_tables().await;
@@ -352,7 +352,7 @@ async fn ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done(db: Test
 #[suite::test]
 async fn a_hangup_stops_it_on_the_server_too_except_under_nohup() {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let id = db.insert(Row::outbox()).await;
     let holder = hold_lock(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
 
@@ -380,7 +380,7 @@ async fn a_hangup_stops_it_on_the_server_too_except_under_nohup() {
 }
 
 // This test is slow, so it lists only two eras.
-#[suite::test(any_era(C, EPlus))]
+#[suite::test(any_era(V0_1024, StandAlone))]
 async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let untouched = db.checksum_wh_tables().await;

@@ -30,7 +30,7 @@ fn assert_status_and_short_stderr(output: Output, status: i32) {
 
 #[suite::test]
 async fn links_are_followed_and_pipes_are_left_alone() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox()).await;
 
     for writer in WRITERS {
@@ -93,7 +93,7 @@ fn a_pattern_that_would_be_slow_is_refused() {
 
 #[suite::test]
 async fn a_long_line_is_refused_in_a_short_message() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let long = "a".repeat(60_000);
     for text in [
         long.clone(),
@@ -116,7 +116,7 @@ async fn a_long_line_is_refused_in_a_short_message() {
 
 #[suite::test]
 async fn a_line_past_the_limit_stops_the_command() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let id = db.insert(DeadLetter::outbox()).await;
     let program = Whizbang::new(&db).args(["dlq", "hold", "@ids", "--reason", "r", "--yes"]);
     let mut file = File::create(program.home().join("ids")).unwrap();
@@ -133,7 +133,7 @@ async fn a_line_past_the_limit_stops_the_command() {
 
 #[suite::test]
 async fn sigterm_stops_a_read_that_began_after_connecting() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let program = Whizbang::new(&db).args([
         "dlq", "edit", &id, "--body", "pipe", "--reason", "r", "--yes",

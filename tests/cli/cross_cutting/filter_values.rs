@@ -13,7 +13,7 @@ use crate::support::screens::Screens;
 
 #[suite::test]
 async fn a_time_that_a_clock_change_skips_is_refused() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox()).await;
 
     // It is about noon in this zone, and its clocks went forward today at 02:00.
@@ -44,7 +44,7 @@ async fn a_time_that_a_clock_change_skips_is_refused() {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn an_empty_error_text_is_refused_beside_another_filter(db: TestDatabase) {
     db.insert(DeadLetter::outbox_without_stream()).await;
     let before = db.checksum_wh_tables().await;
@@ -64,7 +64,7 @@ async fn an_empty_error_text_is_refused_beside_another_filter(db: TestDatabase) 
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_type_pattern_matches_the_last_part_of_a_name(db: TestDatabase) {
     for name in [
         "Shop.Access.AccessGranted, Shop.Contracts",
@@ -123,7 +123,7 @@ fn order_body(tenant: &str) -> Value {
 
 #[suite::test]
 async fn a_tenant_narrows_lists_changes_and_searches() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let mut letters = Vec::new();
     let mut rows = Vec::new();
     for tenant in ["acme", "souq"] {
@@ -177,7 +177,7 @@ async fn a_tenant_narrows_lists_changes_and_searches() {
 
 #[suite::test]
 async fn the_group_without_an_error_text_can_be_selected() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox().error("boom")).await;
     let silent = db
         .insert(DeadLetter::outbox().column("error_text", Value::Null))
@@ -195,7 +195,7 @@ fn run_line(db: &TestDatabase, line: &str) -> Output {
     Whizbang::new(db).args(shlex::split(line).unwrap()).run()
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_change_does_not_guess_which_time_is_meant(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(DeadLetter::outbox()).await;
@@ -220,7 +220,7 @@ async fn a_change_does_not_guess_which_time_is_meant(db: TestDatabase) {
         .assert_stderr_contains("newer than 2020-12-21T09:30:00Z");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn rows_of_a_table_select_only_their_own_dead_letters(db: TestDatabase) {
     let refund = db.insert(DeadLetter::outbox()).await;
     let receipt = DeadLetter::outbox()
@@ -239,7 +239,7 @@ async fn rows_of_a_table_select_only_their_own_dead_letters(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn each_report_that_judges_an_error_has_its_cause(db: TestDatabase) {
     let error = "Shop.PayException: This payment has already been captured";
     let letter = DeadLetter::outbox().column("error_text", error);

@@ -122,7 +122,7 @@ fn on_the_demo() {
     assert!(change_count >= 10, "{change_count}");
 }
 
-#[suite::test(era(B))]
+#[suite::test(era(V0_962))]
 async fn on_two_services_that_share_their_dead_letters(db: TestDatabase) {
     add_billing_service(&db).await;
     db.insert(Row::live_instance()).await;
@@ -151,7 +151,7 @@ async fn on_two_services_that_share_their_dead_letters(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn no_suggested_replay_ends_a_colleagues_hold(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let letter = || {
@@ -180,10 +180,10 @@ async fn no_suggested_replay_ends_a_colleagues_hold(db: TestDatabase) {
     assert!(!suggests_replay());
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_label_of_a_replay_has_no_number_at_any_width(db: TestDatabase) {
     for status in [2, 2, 0] {
-        let letter = DeadLetter::outbox_in_era_e().status(status).at("-2h");
+        let letter = DeadLetter::outbox_since_0_2624().status(status).at("-2h");
         db.insert(letter.column("stream_id", Value::Null)).await;
     }
     let groups = Whizbang::new(&db).args(["dlq", "groups"]);
@@ -195,12 +195,12 @@ async fn the_label_of_a_replay_has_no_number_at_any_width(db: TestDatabase) {
     narrow.assert_stdout_contains("replay the transient ones");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_label_has_no_number_from_a_mixed_group_that_is_not_broken_down(db: TestDatabase) {
     for error in ["Shop.LabelException: none", "Shop.StockException: none"] {
         // A transport exception is transient, and a validation error is not.
         for reason in [2, 2, 4] {
-            let letter = DeadLetter::outbox_in_era_e().needs_decision().at("-2h");
+            let letter = DeadLetter::outbox_since_0_2624().needs_decision().at("-2h");
             let letter = letter.reason(reason).error(error);
             db.insert(letter.column("stream_id", Value::Null)).await;
         }
@@ -211,10 +211,10 @@ async fn a_label_has_no_number_from_a_mixed_group_that_is_not_broken_down(db: Te
     groups.assert_stderr_contains("replay the transient ones");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_hold_of_a_mixed_group_selects_only_what_needs_a_fix(db: TestDatabase) {
     let letter = || {
-        let letter = DeadLetter::outbox_in_era_e().at("-2h");
+        let letter = DeadLetter::outbox_since_0_2624().at("-2h");
         let letter = letter.error("Shop.LabelException: none");
         letter.column("stream_id", Value::Null)
     };
@@ -230,12 +230,12 @@ async fn the_hold_of_a_mixed_group_selects_only_what_needs_a_fix(db: TestDatabas
     groups.assert_stderr_contains("--cause needs-a-fix --status undecided");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_hold_of_a_large_group_is_suggested_with_the_limit_that_a_script_needs(
     db: TestDatabase,
 ) {
     for _ in 0..101 {
-        let letter = DeadLetter::outbox_in_era_e().needs_decision().at("-2h");
+        let letter = DeadLetter::outbox_since_0_2624().needs_decision().at("-2h");
         db.insert(letter.error("System.NullReferenceException: no order"))
             .await;
     }

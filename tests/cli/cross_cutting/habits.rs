@@ -17,7 +17,7 @@ fn run(db: &TestDatabase, line: &str) -> Output {
     command(db, line).run()
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn y_and_ls_do_what_their_long_forms_do(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let listed = run(&db, "dlq ls -o ids").expect_status(0);
@@ -37,7 +37,7 @@ async fn y_and_ls_do_what_their_long_forms_do(db: TestDatabase) {
     assert_eq!(held.json()["summary"]["done"], 1);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_runbook_takes_y_and_ls(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let runbook = Whizbang::new(&db).env("WHIZBANG_REASON", "r");
@@ -57,7 +57,7 @@ async fn a_runbook_takes_y_and_ls(db: TestDatabase) {
     assert_eq!(held.stdout.trim(), id.to_string());
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_audit_log_folds_an_idle_job_that_uses_y(db: TestDatabase) {
     // Its order is unknown, so a script skips it.
     db.insert(DeadLetter::outbox()).await;
@@ -90,7 +90,7 @@ fn a_familiar_word_gets_a_hint_only_where_it_helps() {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn two_equals_signs_are_refused_unless_the_key_is_quoted(db: TestDatabase) {
     let body = json!({"p": {"Total": 900, "Formula": "=A1", "Token": "YQ=="}});
     let id = db.insert(DeadLetter::outbox().body(body)).await;
@@ -104,7 +104,7 @@ async fn two_equals_signs_are_refused_unless_the_key_is_quoted(db: TestDatabase)
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_error_that_was_copied_from_a_list_does_not_look_absent(db: TestDatabase) {
     const COPIED: &str = "ServiceTimeout: The operation";
     let error = "ServiceTimeoutException: The operation timed out";
@@ -125,7 +125,7 @@ async fn an_error_that_was_copied_from_a_list_does_not_look_absent(db: TestDatab
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_totals_say_how_many_ids_were_not_found(db: TestDatabase) {
     let known = db.insert(DeadLetter::outbox()).await;
     let unknown = Uuid::now_v7();

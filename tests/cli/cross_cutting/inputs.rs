@@ -13,7 +13,7 @@ use crate::support::screens::Screens;
 
 #[suite::test(quick)]
 async fn ids_are_read_from_stdin_and_files() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let ids = [
         db.insert(Row::outbox()).await,
         db.insert(Row::outbox()).await,
@@ -41,7 +41,7 @@ async fn ids_are_read_from_stdin_and_files() {
 #[suite::test(quick)]
 async fn an_id_that_is_commented_out_is_left_alone() {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let listed = db.insert(DeadLetter::outbox_without_stream()).await;
     let commented = db.insert(DeadLetter::outbox_without_stream()).await;
     let list = format!("{listed}\n# {commented}\n");
@@ -67,7 +67,7 @@ async fn an_id_that_is_commented_out_is_left_alone() {
 #[suite::test(quick)]
 async fn an_ambiguous_list_changes_nothing() {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let meant = db.insert(DeadLetter::outbox_without_stream()).await;
     let other = db.insert(DeadLetter::outbox_without_stream()).await;
     let before = db.checksum_wh_tables().await;

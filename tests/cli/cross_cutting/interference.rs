@@ -48,7 +48,7 @@ async fn count_changes(db: &TestDatabase, id: Uuid) -> i64 {
     .await
 }
 
-#[suite::test(quick, era(C))]
+#[suite::test(quick, era(V0_1024))]
 async fn a_hold_during_the_prompt_stops_a_replay_by_id(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = insert_letter(&db).await;
@@ -75,7 +75,7 @@ async fn a_changed_dead_letter_is_skipped_however_it_was_selected() {
         ("replay IDS --chunk 1", "dlq hold"),
         ("replay --all", "dlq give-up"),
     ] {
-        let db = TestDatabase::new(Era::C).await;
+        let db = TestDatabase::new(Era::V0_1024).await;
         let changed = insert_letter(&db).await;
         let other = insert_letter(&db).await;
 
@@ -95,7 +95,7 @@ async fn a_row_that_is_parked_during_the_prompt_stays_parked() {
         "retry --error-contains timeout",
         "promote --error-contains timeout --generation whizbang/1",
     ] {
-        let db = TestDatabase::new(Era::C).await;
+        let db = TestDatabase::new(Era::V0_1024).await;
         let id = db.insert(Row::outbox().failed("timeout")).await;
         db.execute("UPDATE wh_outbox SET scheduled_for = now() + interval '4 minutes'")
             .await;
@@ -108,7 +108,7 @@ async fn a_row_that_is_parked_during_the_prompt_stays_parked() {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn applying_a_plan_previews_its_items_and_skips_those_that_change(db: TestDatabase) {
     let mut screens = Screens::new();
     let changed = insert_letter(&db).await;
@@ -126,7 +126,7 @@ async fn applying_a_plan_previews_its_items_and_skips_those_that_change(db: Test
     assert_eq!(count_changes(&db, other).await, 1);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn the_chunks_that_a_colleague_committed_before_the_preview_do_not_count(db: TestDatabase) {
     insert_letter(&db).await;
     insert_letter(&db).await;
@@ -171,7 +171,7 @@ async fn store_plan(db: &TestDatabase, change: &str) -> Whizbang {
     command(db, "maria", &format!("operation apply {operation} --yes"))
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_stored_plan_skips_only_what_a_colleague_has_set_aside(db: TestDatabase) {
     let held = insert_letter(&db).await;
     let released = insert_letter(&db).await;
@@ -202,7 +202,7 @@ async fn a_stored_plan_skips_only_what_a_colleague_has_set_aside(db: TestDatabas
     assert_eq!(db.scalar::<Vec<Uuid>>(open_sql).await, expected);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn another_role_is_a_colleague_even_under_the_planners_name(db: TestDatabase) {
     let id = insert_letter(&db).await;
     let apply = store_plan(&db, &format!("replay {id}")).await;

@@ -37,7 +37,7 @@ async fn insert_stuck_work(db: &TestDatabase) {
 }
 
 async fn filled_database() -> TestDatabase {
-    let db = TestDatabase::new(Era::D).await;
+    let db = TestDatabase::new(Era::V0_2603).await;
     insert_stuck_work(&db).await;
     db
 }
@@ -83,7 +83,7 @@ async fn a_report_says_once_what_it_left_out(db: TestDatabase) {
 #[suite::test]
 async fn backlog_counts_only_a_part_of_the_messages_that_are_ready() {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::D).await;
+    let db = TestDatabase::new(Era::V0_2603).await;
     for _ in 0..24 {
         db.insert(Row::outbox()).await;
     }
@@ -270,7 +270,7 @@ async fn an_empty_part_is_no_all_clear_and_a_stream_says_what_it_lacks() {
 
 #[suite::test]
 async fn doctor_does_not_vouch_for_positions_that_it_did_not_read() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     insert_stuck_work(&db).await;
 
     let part = run(&db, "doctor --wide");

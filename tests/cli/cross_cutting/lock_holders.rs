@@ -39,7 +39,7 @@ async fn assert_names(output: &Output, session: &mut PgConnection) {
     output.assert_stderr_contains(&format!("pg_terminate_backend({pid})"));
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_reader_that_holds_the_audit_chain_is_named(db: TestDatabase) {
     let mut screens = Screens::new();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
@@ -78,7 +78,7 @@ async fn a_reader_that_holds_the_audit_chain_is_named(db: TestDatabase) {
         .expect_status(0);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_session_that_only_waits_for_the_chain_is_not_named(db: TestDatabase) {
     const LOCK_CHAIN: &str = "SELECT FROM whizbang_operator.audit_head FOR UPDATE";
 
@@ -103,7 +103,7 @@ async fn a_session_that_only_waits_for_the_chain_is_not_named(db: TestDatabase) 
     waiting.await.unwrap().unwrap();
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn only_the_holder_of_this_operations_lock_is_named(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let planned = Whizbang::new(&db)
@@ -146,7 +146,7 @@ async fn a_migration_names_the_session_that_blocks_it() {
     assert_names(&migrate.run().expect_status(6), &mut holder).await;
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn doctor_reports_only_the_advisory_locks_that_are_ours(db: TestDatabase) {
     let keys = [
         ("hashtext('whizbang_operator migrations')", "warning"),

@@ -8,7 +8,7 @@ use crate::support::row::Row;
 
 #[suite::test]
 async fn reports_are_tables_in_which_text_stays_text() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let id = db
         .insert(DeadLetter::outbox().error("a | b <img src=x> @everyone\n   at Shop.Run()"))
         .await
@@ -48,7 +48,7 @@ async fn reports_are_tables_in_which_text_stays_text() {
 
 #[suite::test]
 async fn the_report_opens_with_what_is_open_and_on_hold() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     db.insert(DeadLetter::outbox()).await;
 
@@ -120,7 +120,7 @@ async fn names_from_the_database_stay_text_in_a_message_report() {
     const NAME: &str = "X ![i](x.png) <b>y</b> @team \u{1b}[31m\n\n# heading";
     const ESCAPED: &str = r"X !\[i\](x.png) \<b\>y\</b\> `@team` \\u{1b}\[31m\\n\\n\# heading";
 
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let letter = DeadLetter::outbox().message_type(NAME).generation(NAME);
     let projection = Row::perspective_event().perspective(NAME).failed("boom");
 
@@ -143,7 +143,7 @@ async fn names_from_the_database_stay_text_in_a_message_report() {
 
 #[suite::test]
 async fn generic_types_keep_their_backticks() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let id = db
         .insert(DeadLetter::outbox().message_type("Shop.Batch`1[[Shop.Page`1[[Shop.Item]]]]"))
         .await

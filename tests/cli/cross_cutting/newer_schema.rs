@@ -43,7 +43,7 @@ fn assert_doctor_finds(screens: &mut Screens, db: &TestDatabase, status: &str) {
     );
 }
 
-#[suite::test(any_era(D, EPlus))]
+#[suite::test(any_era(V0_2603, StandAlone))]
 async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute("ALTER TABLE wh_outbox ADD COLUMN tier int NOT NULL DEFAULT 7")
@@ -79,9 +79,9 @@ async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
     assert_eq!(tier, 7);
 }
 
-#[suite::test(quick, each_era(D, EPlus))]
+#[suite::test(quick, each_era(V0_2603, StandAlone))]
 async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::EPlus]);
+    let mut screens = Screens::changing_in(&[Era::StandAlone]);
     // Add a trigger with an effect that no known trigger has.
     db.execute(
         "CREATE FUNCTION give_up() RETURNS trigger LANGUAGE plpgsql AS

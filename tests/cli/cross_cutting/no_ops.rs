@@ -57,7 +57,7 @@ async fn dead_letters_that_were_given_up_do_not_stop_a_recurring_replay(db: Test
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn rows_that_a_flag_or_a_status_includes_still_count(db: TestDatabase) {
     give_up_120(&db).await;
 
@@ -72,7 +72,7 @@ async fn rows_that_a_flag_or_a_status_includes_still_count(db: TestDatabase) {
     Screens::new().add(&ignored.expect_status(0));
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn give_up_ignores_what_the_service_gave_up_unless_the_status_asks_for_it(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     db.insert(DeadLetter::outbox().given_up()).await;
@@ -126,7 +126,7 @@ async fn every_change_by_filter_succeeds_a_second_time(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_row_that_is_parked_until_a_time_is_still_unparked(db: TestDatabase) {
     let parked = db.insert(Row::outbox()).await;
     db.insert(Row::outbox().failed("boom").scheduled_in("1h"))

@@ -127,7 +127,7 @@ async fn add_dead_letters(db: &TestDatabase, count: usize) {
 
 #[suite::test(quick)]
 async fn a_read_only_job_posts_once_again_if_worse_and_once_when_it_clears() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let (role, url) = db.create_role().await;
     let grants = Whizbang::new(&db)
         .by_owner()
@@ -176,7 +176,7 @@ async fn a_read_only_job_posts_once_again_if_worse_and_once_when_it_clears() {
 
 #[suite::test]
 async fn a_failed_post_keeps_the_result_and_is_tried_again() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     add_dead_letters(&db, 1).await;
     let webhook = Webhook::start();
     webhook.answers.lock().unwrap().extend([
@@ -230,7 +230,7 @@ async fn a_failed_post_keeps_the_result_and_is_tried_again() {
 
 #[suite::test]
 async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     add_dead_letters(&db, 1).await;
     let webhook = Webhook::start();
 
@@ -267,7 +267,7 @@ async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
 
 #[suite::test]
 async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("page.toml");
     let seen = dir.path().join("seen");
@@ -309,7 +309,7 @@ async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
 
 #[suite::test]
 async fn overlapping_runs_on_different_machines_post_once() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     add_dead_letters(&db, 1).await;
     let webhook = Webhook::start();
     // The slow command keeps each run between reading and writing its history.
@@ -330,11 +330,11 @@ async fn overlapping_runs_on_different_machines_post_once() {
 
 #[suite::test]
 async fn a_local_file_keeps_the_history_if_the_database_cannot() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     add_dead_letters(&db, 1).await;
     db.execute("DROP FUNCTION whizbang_operator.notification_state")
         .await;
-    let other = TestDatabase::new(Era::EPlus).await;
+    let other = TestDatabase::new(Era::StandAlone).await;
     add_dead_letters(&other, 1).await;
 
     let webhook = Webhook::start();
@@ -355,7 +355,7 @@ async fn a_local_file_keeps_the_history_if_the_database_cannot() {
 
 #[suite::test]
 async fn the_history_of_a_profile_survives_a_new_login() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     add_dead_letters(&db, 1).await;
     let webhook = Webhook::start();
     let state = tempfile::tempdir().unwrap();
@@ -394,7 +394,7 @@ async fn a_migrated_history_keeps_its_problems_from_being_posted_again() {
         FROM jsonb_each(posted -> 'tracked')))";
 
     for earlier_format in [without_types, without_times] {
-        let db = TestDatabase::new(Era::EPlus).await;
+        let db = TestDatabase::new(Era::StandAlone).await;
         let webhook = Webhook::start();
         let events = || webhook.check(Whizbang::new(&db)).1;
         add_dead_letters(&db, 1).await;
@@ -418,7 +418,7 @@ async fn a_migrated_history_keeps_its_problems_from_being_posted_again() {
 
 #[suite::test]
 async fn without_stored_state_every_run_posts_and_says_so() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     add_dead_letters(&db, 1).await;
     db.execute("DROP FUNCTION whizbang_operator.notification_state")
         .await;
@@ -449,7 +449,7 @@ async fn without_stored_state_every_run_posts_and_says_so() {
 
 #[suite::test]
 async fn text_from_the_database_is_escaped_and_payloads_are_not_posted() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     add_dead_letters(&db, 1).await;
     let hold = [
         "dlq",
@@ -498,7 +498,7 @@ async fn text_from_the_database_is_escaped_and_payloads_are_not_posted() {
 
 #[suite::test]
 async fn a_runbook_posts_the_step_that_failed() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     add_dead_letters(&db, 1).await;
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("nightly.toml");
@@ -531,7 +531,7 @@ async fn a_runbook_posts_the_step_that_failed() {
 
 #[suite::test]
 async fn the_post_about_a_failed_change_has_only_its_dry_run() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("nightly.toml");
     let missing = uuid::Uuid::max();
@@ -549,7 +549,7 @@ async fn the_post_about_a_failed_change_has_only_its_dry_run() {
 
 #[suite::test]
 async fn an_unattended_job_that_cannot_start_says_so() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let args = ["check", "poison", "-w", "many"];
     let (_, posts) = Webhook::start().run(Whizbang::new(&db), "json", &args);
     assert_eq!(posts[0]["state"], "unknown");
@@ -557,7 +557,7 @@ async fn an_unattended_job_that_cannot_start_says_so() {
 
 #[suite::test]
 async fn a_runbook_does_not_post_an_acknowledged_check_as_resolved() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     add_dead_letters(&db, 1).await;
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("health.toml");
@@ -580,7 +580,7 @@ async fn a_runbook_does_not_post_an_acknowledged_check_as_resolved() {
     assert_eq!(event(), "acknowledged");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_post_does_not_depend_on_standard_output(db: TestDatabase) {
     add_dead_letters(&db, 2).await;
     let webhook = Webhook::start();
@@ -594,7 +594,7 @@ async fn a_post_does_not_depend_on_standard_output(db: TestDatabase) {
     assert_eq!(webhook.take_posts()[0]["state"], "warning");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_lost_post_turns_only_success_into_exit_code_3(db: TestDatabase) {
     add_dead_letters(&db, 2).await;
     let webhook = Webhook::start();
@@ -607,7 +607,7 @@ async fn a_lost_post_turns_only_success_into_exit_code_3(db: TestDatabase) {
     assert_eq!(run(&["check", "dead-letters"]), 1);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_quiet_job_speaks_only_of_new_dead_letters(db: TestDatabase) {
     add_dead_letters(&db, 51).await;
     let dir = tempfile::tempdir().unwrap();

@@ -33,7 +33,7 @@ async fn set_parameter(db: &TestDatabase, setting: &str) {
 
 /// Relabels a database. Its contents are ASCII, which is valid in every encoding.
 async fn database_in_encoding(encoding: &str) -> TestDatabase {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.execute(&format!(
         "UPDATE pg_database SET encoding = pg_char_to_encoding('{encoding}'), datcollate = 'C',
            datctype = 'C'
@@ -47,7 +47,7 @@ async fn database_in_encoding(encoding: &str) -> TestDatabase {
 
 #[suite::test]
 async fn find_searches_documents_of_any_depth() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(Row::outbox()).await;
     db.execute(
         r#"UPDATE wh_outbox SET event_data =
@@ -128,7 +128,7 @@ async fn our_sql_works_in_other_encodings() {
 
 #[suite::test]
 async fn text_filters_work_under_a_nondeterministic_collation() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let id = db
         .insert(DeadLetter::outbox_without_stream().error("timeout"))
         .await;
@@ -178,7 +178,7 @@ async fn text_filters_work_under_a_nondeterministic_collation() {
 
 #[suite::test]
 async fn backslashes_mean_the_same_without_standard_conforming_strings() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let grants = || {
         whizbang(&db, "migrate grants --role someone")
             .run()
@@ -201,7 +201,7 @@ async fn backslashes_mean_the_same_without_standard_conforming_strings() {
 
 #[suite::test]
 async fn an_answer_survives_the_idle_session_timeout() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let id = db.insert(DeadLetter::outbox()).await;
     let hold = whizbang(&db, &format!("dlq hold {id} --reason wait"));
     set_parameter(&db, "idle_session_timeout = '1s'").await;
@@ -217,7 +217,7 @@ async fn an_answer_survives_the_idle_session_timeout() {
 
 #[suite::test]
 async fn loops_outlast_a_restart_of_the_server() {
-    let db = TestDatabase::on_private_server(Era::EPlus).await;
+    let db = TestDatabase::on_private_server(Era::StandAlone).await;
     let config =
         "[[invariant]]\nname = 'none'\nquery = 'SELECT message_id::text AS key FROM wh_outbox'";
     for (line, result) in [
@@ -236,7 +236,7 @@ async fn loops_outlast_a_restart_of_the_server() {
 
 #[suite::test]
 async fn a_failed_edit_keeps_the_text() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let id: Uuid = db.insert(DeadLetter::outbox_without_stream()).await;
     let edit_with = |editor: &str| -> (Output, String) {
         let dir = tempfile::tempdir().unwrap();

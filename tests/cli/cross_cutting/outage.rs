@@ -9,7 +9,7 @@ fn run(db: &TestDatabase, line: &str) -> Output {
     Whizbang::new(db).args(line.split(' ')).run()
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn a_dry_run_of_a_replay_reads_its_stream_once(db: TestDatabase) {
     outage::fill(&db, "hot");
     // The statement looks up the version of each row, so this counts its passes.
@@ -72,7 +72,7 @@ fn select_failed(db: &TestDatabase, queue: &str) -> String {
     format!("{} --table {queue}", Vec::from_iter(ids.lines()).join(" "))
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn a_change_reads_only_its_streams_of_a_drained_outbox(db: TestDatabase) {
     outage::fill(&db, "drained");
     let failed = select_failed(&db, "outbox");
@@ -82,7 +82,7 @@ async fn a_change_reads_only_its_streams_of_a_drained_outbox(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn our_planner_settings_do_not_reach_the_services_triggers(db: TestDatabase) {
     outage::fill(&db, "failing");
     // An error would not do, because a change ignores one while it postpones the rows that it held.
@@ -105,7 +105,7 @@ async fn our_planner_settings_do_not_reach_the_services_triggers(db: TestDatabas
     assert!(can_sort);
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn a_change_reads_only_its_streams_of_an_inbox_that_looks_empty(db: TestDatabase) {
     outage::fill(&db, "empty");
     let failed = select_failed(&db, "inbox");
@@ -115,7 +115,7 @@ async fn a_change_reads_only_its_streams_of_an_inbox_that_looks_empty(db: TestDa
     }
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn a_replay_reads_only_its_streams_of_an_outbox_that_looks_empty(db: TestDatabase) {
     outage::fill(&db, "empty");
     let failed = select_failed(&db, "outbox");
@@ -125,7 +125,7 @@ async fn a_replay_reads_only_its_streams_of_an_outbox_that_looks_empty(db: TestD
     assert_scans_no_queue(&db, "wh_outbox", &format!("replay {id} --dry-run")).await;
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_warning_that_times_out_fails_only_a_change(db: TestDatabase) {
     outage::fill(&db, "hot");
     // Only the check of the claim window counts distinct ids.
@@ -150,7 +150,7 @@ async fn a_warning_that_times_out_fails_only_a_change(db: TestDatabase) {
     .expect_status(10);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_overview_finds_retried_items_and_names_what_it_has_sampled(db: TestDatabase) {
     db.execute(
         "INSERT INTO wh_perspective_events (stream_id, perspective_name, event_id, attempts)

@@ -9,7 +9,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 
 async fn database_with_a_row() -> (TestDatabase, String) {
-    let db = TestDatabase::new(Era::C).await;
+    let db = TestDatabase::new(Era::V0_1024).await;
     let id = db
         .insert(
             Row::outbox()

@@ -6,7 +6,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
 async fn database_with_a_dead_letter() -> TestDatabase {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox_without_stream()).await;
     db
 }

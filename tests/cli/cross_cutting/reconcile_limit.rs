@@ -7,7 +7,7 @@ use crate::support::era::Era;
 
 #[suite::test]
 async fn reconcile_keeps_violations_before_sagas_that_are_only_late() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let config = r#"
         [saga.order]
         query = """SELECT saga_id, 'PAYING' AS state, now() - age::interval AS started_at

@@ -28,7 +28,7 @@ const SECRETS: [&str; 8] = [
 
 #[suite::test(quick)]
 async fn reports_carry_no_secrets_in_any_format() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let body = json!({
         "h": [{"sc": {"v": {"Sc": {"t": "acme", "c": "erika@example.com"}}}}],
         "p": {
@@ -94,7 +94,7 @@ async fn reports_carry_no_secrets_in_any_format() {
 
 #[suite::test]
 async fn the_password_of_a_quoted_connection_string_is_not_recorded() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
 
     for text in [
@@ -126,7 +126,7 @@ async fn the_password_of_a_quoted_connection_string_is_not_recorded() {
 
 #[suite::test]
 async fn reports_carry_no_escaped_secrets_cookies_or_webhook_urls() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let error = concat!(
         r#"Shop.ApiException: {"request":"{\u0022password\u0022:\u0022mauve\u0022}"} "#,
         "https://hooks.slack.com/services/T/B/mauve Ocp-Apim-Subscription-Key: mauve; ",
@@ -185,7 +185,7 @@ fn redacting(db: &TestDatabase, line: &str) -> Whizbang {
 async fn a_profile_can_redact_everything_that_it_prints() {
     const INVISIBLE: char = '\u{e0041}';
 
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let error = ERROR.replace("Host", &format!("{INVISIBLE}Host"));
     let letter = db.insert(DeadLetter::outbox().error(&error)).await;
     let stream = Uuid::now_v7();
@@ -238,7 +238,7 @@ async fn a_profile_can_redact_everything_that_it_prints() {
 
 #[suite::test]
 async fn a_redacting_profile_refuses_what_shows_stored_data() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let letter = db.insert(DeadLetter::outbox().error(ERROR)).await;
 
     for line in [

@@ -81,16 +81,16 @@ pub fn import(db: &TestDatabase, lines: &str, flags: &[&str]) -> Output {
     Whizbang::new(db).args(args).args(flags).stdin(lines).run()
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
-    db.insert(DeadLetter::outbox_in_era_e().stream(stream))
+    db.insert(DeadLetter::outbox_since_0_2624().stream(stream))
         .await;
 
     let exported = export_and_delete(&db, &[]).await;
     db.insert(
-        DeadLetter::outbox_in_era_e()
+        DeadLetter::outbox_since_0_2624()
             .stream(stream)
             .given_up()
             .at("-200d"),
@@ -100,11 +100,11 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
     let deleted = operation_id(run_change(&db, &["dlq", "purge", "--older-than", "90d"]));
     let promoted = promote(&db, db.insert(Row::outbox().stream(stream)).await);
     let pending = db
-        .insert(DeadLetter::outbox_in_era_e().stream(stream))
+        .insert(DeadLetter::outbox_since_0_2624().stream(stream))
         .await
         .to_string();
     let held = db
-        .insert(DeadLetter::outbox_in_era_e().stream(stream))
+        .insert(DeadLetter::outbox_since_0_2624().stream(stream))
         .await
         .to_string();
     let hold = operation_id(run_change(&db, &["dlq", "hold", &held]));
@@ -150,11 +150,11 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
     expect_done(&db, &["dlq", "give-up", &pending]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_marker_for_one_projection_is_no_purge(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = db
-        .insert(DeadLetter::outbox_in_era_e().stream(stream))
+        .insert(DeadLetter::outbox_since_0_2624().stream(stream))
         .await
         .to_string();
     mark_purged(&db, stream, PERSPECTIVE).await;
@@ -162,7 +162,7 @@ async fn a_marker_for_one_projection_is_no_purge(db: TestDatabase) {
     expect_done(&db, &["replay", &letter, OUT_OF_ORDER]);
 }
 
-#[suite::test(quick, era(EPlus))]
+#[suite::test(quick, era(StandAlone))]
 async fn a_handled_event_needs_again(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -192,7 +192,7 @@ async fn a_handled_event_needs_again(db: TestDatabase) {
     expect_done(&db, &["replay", &letter, "--again"]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_event_that_was_never_handled_needs_no_flag(db: TestDatabase) {
     // The dead letter was recovered before and has no work row, which usually means that it has
     // run.
@@ -221,7 +221,7 @@ fn keyed_event(stream: Uuid, version: i32, key: &str) -> Row {
         .column("event_type", MESSAGE_TYPE)
 }
 
-#[suite::test(quick, era(EPlus))]
+#[suite::test(quick, era(StandAlone))]
 async fn a_superseded_event_needs_a_flag(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let row = || {
@@ -250,7 +250,7 @@ async fn a_superseded_event_needs_a_flag(db: TestDatabase) {
     expect_done(&db, &["undo", &promote_second, OUT_OF_ORDER]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_superseded_event_may_return_ahead_of_its_successor(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let mut events = Vec::new();
@@ -302,7 +302,7 @@ fn event_letter(stream: Uuid, is_event: bool) -> Row {
         .column("envelope", envelope)
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_event_of_a_sealed_stream_is_refused(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -324,7 +324,7 @@ async fn an_event_of_a_sealed_stream_is_refused(db: TestDatabase) {
     expect_done(&db, &["replay", &command, OUT_OF_ORDER]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_event_of_an_archived_stream_waits_for_its_restore(db: TestDatabase) {
     let stream = Uuid::now_v7();
     set_lifecycle(&db, stream, "Archived", "NULL").await;
@@ -356,7 +356,7 @@ async fn an_event_of_an_archived_stream_waits_for_its_restore(db: TestDatabase) 
     expect_done(&db, &replay);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_item_without_its_events_body_is_refused(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
@@ -372,7 +372,7 @@ async fn an_item_without_its_events_body_is_refused(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn lateness_is_judged_by_version(db: TestDatabase) {
     for (own_version, cursor_version, status) in [(2, 1, 0), (1, 2, 6)] {
         // Order the ids opposite to the versions.
@@ -396,7 +396,7 @@ async fn lateness_is_judged_by_version(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn undoing_a_promote_needs_a_flag_once_its_followers_have_run(db: TestDatabase) {
     // These messages are commands, so the event store has no evidence of their order.
     let stream = Uuid::now_v7();
@@ -423,7 +423,7 @@ async fn undoing_a_promote_needs_a_flag_once_its_followers_have_run(db: TestData
     expect_done(&db, &["undo", &promoted, OUT_OF_ORDER]);
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn undoing_the_promote_of_a_late_item_flags_the_rewind(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let first = db.insert(Row::stored_event(stream, 1)).await;
@@ -442,9 +442,9 @@ async fn undoing_the_promote_of_a_late_item_flags_the_rewind(db: TestDatabase) {
     assert_eq!(db.scalar::<Uuid>(trigger_sql).await, first);
 }
 
-#[suite::test(each_era(B, C))]
+#[suite::test(each_era(V0_962, V0_1024))]
 async fn a_replay_that_finds_no_gap_needs_a_flag(db: TestDatabase) {
-    assert!(db.era() < Era::D, "later eras break ties by id");
+    assert!(db.era() < Era::V0_2603, "later eras break ties by id");
 
     let stream = Uuid::now_v7();
     let mut events = Vec::new();
@@ -478,7 +478,7 @@ async fn a_replay_that_finds_no_gap_needs_a_flag(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_inbox_row_past_the_cap_is_parked_only_with_a_reset(db: TestDatabase) {
     let at_cap = db.insert(Row::inbox().attempts(10)).await.to_string();
     let past_cap = db.insert(Row::inbox().attempts(11)).await.to_string();

@@ -56,12 +56,12 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).args(flags).run()
 }
 
-#[suite::test(each_era(C, D, EPlus))]
+#[suite::test(each_era(V0_1024, V0_2603, StandAlone))]
 async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     for table in WorkTable::ALL {
         let rows = match table {
-            WorkTable::Inbox if db.era() >= Era::D => "wh_inbox_state",
+            WorkTable::Inbox if db.era() >= Era::V0_2603 => "wh_inbox_state",
             _ => table.name(),
         };
         let updated = (
@@ -70,7 +70,7 @@ async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {
         );
         let inserted = (&*format!("INSERT ON {rows}"), "NEW.attempts := 7");
         let letters = match db.era() {
-            Era::B => "public.wh_dead_letters",
+            Era::V0_962 => "public.wh_dead_letters",
             _ => "wh_dead_letters",
         };
         let died = (&*format!("INSERT ON {letters}"), "NEW.stream_id := NULL");
@@ -123,7 +123,7 @@ async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {
         let undo = [&["operation", "undo", &operation][..], &overrides].concat();
         assert_rolls_back_then_succeeds(&db, decided, &undo).await;
         assert_rolls_back_then_succeeds(&db, decided, &["dlq", "hold", &id]).await;
-        if table == WorkTable::Inbox && db.era() >= Era::E {
+        if table == WorkTable::Inbox && db.era() >= Era::V0_2624 {
             continue;
         }
 

@@ -101,7 +101,7 @@ async fn each_verb_shows_the_same_risks_for_1_3_and_600_items() {
     ];
 
     for count in [1, 3, 600] {
-        let db = TestDatabase::new(Era::S).await;
+        let db = TestDatabase::new(Era::V0_4521).await;
         insert_heads(&db, count).await;
 
         for (verb, risks) in changes {
@@ -120,7 +120,7 @@ async fn each_verb_shows_the_same_risks_for_1_3_and_600_items() {
 
 #[suite::test]
 async fn followers_that_are_promoted_too_are_no_risk_in_any_batch() {
-    let db = TestDatabase::new(Era::S).await;
+    let db = TestDatabase::new(Era::V0_4521).await;
     let heads = insert_heads(&db, 1).await;
     db.execute(
         "INSERT INTO wh_outbox (message_id, stream_id, destination, message_type, event_data, metadata)
@@ -139,7 +139,7 @@ async fn followers_that_are_promoted_too_are_no_risk_in_any_batch() {
 #[suite::test(quick)]
 async fn a_result_says_each_thing_once_and_omits_what_its_prompt_showed() {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::S).await;
+    let db = TestDatabase::new(Era::V0_4521).await;
     let heads = insert_heads(&db, 6).await;
 
     let line = format!("promote {} --yes", heads[..3].join(" "));

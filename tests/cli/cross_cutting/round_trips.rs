@@ -37,7 +37,7 @@ fn measure_change(db: &TestDatabase, args: &[&str]) -> (usize, String) {
 
 #[suite::test]
 async fn a_single_change_takes_few_round_trips() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(Row::live_instance()).await;
     let mut counts = Vec::new();
     for table in WorkTable::ALL {

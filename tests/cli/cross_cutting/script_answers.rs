@@ -280,7 +280,7 @@ async fn a_change_by_ids_lists_its_items_however_many_there_are(db: TestDatabase
     assert_eq!(counts(&result), json!([502, 501, 0, 1, 0]));
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(each_era(V0_1024, StandAlone))]
 async fn an_item_is_reported_alike_in_one_transaction_and_in_chunks(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let mut reports = Vec::new();

@@ -51,7 +51,7 @@ fn commands_with_fail_if_found(command: &Command) -> BTreeSet<String> {
     paths
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn fail_if_found_works_in_every_form_of_every_command(db: TestDatabase) {
     let run = |line: &str| whizbang(&db, line).config(CONFIG).run();
     let stream = Uuid::now_v7();
@@ -89,7 +89,7 @@ async fn fail_if_found_works_in_every_form_of_every_command(db: TestDatabase) {
     .expect_status(0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_search_that_gives_up_is_no_success(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
@@ -113,7 +113,7 @@ async fn a_search_that_gives_up_is_no_success(db: TestDatabase) {
     run(&db, "stream blocked --stuck --scan-limit 1ms").expect_status(0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_list_says_if_only_closed_rows_have_failed_it(db: TestDatabase) {
     let run = |line: &str| whizbang(&db, line).config(CONFIG).run();
     db.insert(DeadLetter::outbox()).await;
@@ -147,7 +147,7 @@ async fn insert_two_ready_of_three(db: &TestDatabase) -> String {
     ids.join(" ")
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn every_form_of_a_dry_run_counts_what_is_ready(db: TestDatabase) {
     let ids = insert_two_ready_of_three(&db).await;
     let plan = run(&db, "park --all --plan-only -o ids").stdout;
@@ -163,7 +163,7 @@ async fn every_form_of_a_dry_run_counts_what_is_ready(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_dry_run_of_a_runbook_says_whether_it_would_stop(db: TestDatabase) {
     insert_two_ready_of_three(&db).await;
     let directory = tempfile::tempdir().unwrap();
@@ -192,7 +192,7 @@ async fn the_dry_run_of_a_runbook_says_whether_it_would_stop(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_repeated_replay_ignores_only_what_the_service_will_take(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     db.insert(DeadLetter::inbox().needs_decision()).await;
@@ -208,7 +208,7 @@ async fn a_repeated_replay_ignores_only_what_the_service_will_take(db: TestDatab
     assert_eq!(count_matches("--dry-run"), 1);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_script_does_not_guess_between_a_variable_and_the_default_profile(db: TestDatabase) {
     db.insert(Row::outbox()).await;
     let directory = tempfile::tempdir().unwrap();
@@ -267,7 +267,7 @@ async fn a_script_does_not_guess_between_a_variable_and_the_default_profile(db: 
         .expect_status(0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn an_empty_answer_says_what_was_not_compared(db: TestDatabase) {
     let mut screens = Screens::new();
     let letter = DeadLetter::outbox().message_type("Shop.RefundPayment");
@@ -290,7 +290,7 @@ async fn an_empty_answer_says_what_was_not_compared(db: TestDatabase) {
     assert!(!replay.stderr.contains("case-sensitive"), "{replay:#?}");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_histogram_suggests_a_list_of_what_it_has_counted(db: TestDatabase) {
     db.insert(Row::outbox()).await;
     let id = db

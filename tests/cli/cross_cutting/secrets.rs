@@ -150,7 +150,7 @@ fn printed(output: &Output) -> String {
     format!("{}{}", output.stdout, output.stderr)
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn no_command_shows_a_secret_unless_it_is_asked_to(db: TestDatabase) {
     let planted = plant_secrets(&db).await;
     let (role, url) = db.create_role().await;
@@ -200,7 +200,7 @@ async fn no_command_shows_a_secret_unless_it_is_asked_to(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_dump_has_no_secret_of_an_erased_stream(db: TestDatabase) {
     let planted = plant_secrets(&db).await;
     run_change(&db, &["promote", &planted.row.to_string()]).expect_status(0);
@@ -221,7 +221,7 @@ async fn a_dump_has_no_secret_of_an_erased_stream(db: TestDatabase) {
     by_owner("audit verify").expect_status(0);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_suggested_command_keeps_the_values_of_its_filter(db: TestDatabase) {
     db.insert(DeadLetter::outbox().needs_decision().error(ERROR))
         .await;
@@ -232,7 +232,7 @@ async fn a_suggested_command_keeps_the_values_of_its_filter(db: TestDatabase) {
     run("dlq list --error-contains Password=[redacted]").assert_stderr_contains("Leave out");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_edit_does_not_print_the_secrets_of_its_body(db: TestDatabase) {
     let body = |count: u8| json!({"p": {"Password": MARK, "Count": count}});
     let letter = db

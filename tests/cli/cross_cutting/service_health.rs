@@ -11,7 +11,7 @@ use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 
 async fn running_service() -> TestDatabase {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(Row::live_instance()).await;
     db
 }
@@ -244,7 +244,7 @@ async fn an_overdue_rewind_is_reported(db: TestDatabase) {
     assert_ok(&db, "rewinds");
 
     let column = match db.era() {
-        Era::EPlus => "rewind_first_flagged_at",
+        Era::StandAlone => "rewind_first_flagged_at",
         _ => "rewind_flagged_at",
     };
     db.execute(&format!(
@@ -407,7 +407,7 @@ async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
     as_role(&["check", "roles"]).expect_status(3);
 }
 
-#[suite::test(each_era(S, EPlus))]
+#[suite::test(each_era(V0_4521, StandAlone))]
 async fn a_rewinds_first_time_counts_only_if_the_service_clears_it(db: TestDatabase) {
     db.insert(Row::cursor(Uuid::now_v7(), None).status(34))
         .await;
@@ -423,7 +423,7 @@ async fn a_rewinds_first_time_counts_only_if_the_service_clears_it(db: TestDatab
 
     assert_eq!(
         is_overdue("rewind_first_flagged_at").await,
-        db.era() == Era::EPlus
+        db.era() == Era::StandAlone
     );
     assert!(is_overdue("rewind_flagged_at").await);
 }

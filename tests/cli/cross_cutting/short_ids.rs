@@ -25,7 +25,7 @@ fn list_ids(db: &TestDatabase, line: &str) -> Vec<String> {
 }
 
 async fn two_dead_letters() -> TestDatabase {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     for id in [FIRST, SECOND] {
         db.insert(DeadLetter::outbox().id(id.parse().unwrap()))
             .await;

@@ -19,7 +19,7 @@ fn undo(db: &TestDatabase) -> Output {
     run_change(db, &["undo"]).expect_status(0)
 }
 
-#[suite::test(any_era(C, EPlus))]
+#[suite::test(any_era(V0_1024, StandAlone))]
 async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: TestDatabase) {
     db.execute(
         "CREATE TABLE history (id uuid) PARTITION BY HASH (id);
@@ -52,9 +52,9 @@ async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: 
     assert!(warnings.contains("history"));
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_tables_that_storing_an_event_writes_belong_to_the_event_store(db: TestDatabase) {
-    let letter = DeadLetter::outbox_in_era_e().stream(Uuid::now_v7());
+    let letter = DeadLetter::outbox_since_0_2624().stream(Uuid::now_v7());
     let letter = db.insert(letter).await.to_string();
 
     let replayed = expect_done(&db, &["replay", &letter, "--allow-unknown-order"]);
@@ -67,7 +67,7 @@ async fn the_tables_that_storing_an_event_writes_belong_to_the_event_store(db: T
     assert!(replayed["warnings"].to_string().contains("event store"));
 }
 
-#[suite::test(any_era(C, EPlus))]
+#[suite::test(any_era(V0_1024, StandAlone))]
 async fn side_effects_are_unknown_without_track_counts(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute(&format!(
@@ -112,7 +112,7 @@ async fn fetch_progress(db: &TestDatabase) -> Value {
     .await
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn undoing_a_promote_keeps_collective_progress(db: TestDatabase) {
     let (item, _) = insert_half_applied_item(&db).await;
     let before = db.checksum_wh_tables().await;
@@ -124,7 +124,7 @@ async fn undoing_a_promote_keeps_collective_progress(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn restoring_a_purge_brings_collective_progress_back(db: TestDatabase) {
     let (item, _) = insert_half_applied_item(&db).await;
     promote(&db, item);
@@ -140,7 +140,7 @@ async fn restoring_a_purge_brings_collective_progress_back(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_recovered_dead_letter_does_not_abandon_its_event(db: TestDatabase) {
     let (item, _) = insert_half_applied_item(&db).await;
     let before = fetch_progress(&db).await;
@@ -160,7 +160,7 @@ async fn a_recovered_dead_letter_does_not_abandon_its_event(db: TestDatabase) {
     assert_eq!(fetch_progress(&db).await, before);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn undoing_an_import_keeps_collective_progress(db: TestDatabase) {
     let (item, event) = insert_half_applied_item(&db).await;
     promote(&db, item);
@@ -190,7 +190,7 @@ fn functions_finding(db: &TestDatabase, service: &str) -> Value {
         .clone()
 }
 
-#[suite::test(each_era(C, S, EPlus))]
+#[suite::test(each_era(V0_1024, V0_4521, StandAlone))]
 async fn a_change_in_a_renamed_schema_leaves_the_live_one_alone(db: TestDatabase) {
     let mut screens = Screens::new();
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
@@ -247,7 +247,7 @@ async fn functions_may_name_their_schema_in_their_text(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era(B, C, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, StandAlone))]
 async fn a_trigger_of_the_user_may_write_to_another_service(db: TestDatabase) {
     add_billing_service(&db).await;
     db.execute(&format!(

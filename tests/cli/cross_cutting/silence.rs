@@ -30,7 +30,7 @@ fn run_directly(db: &TestDatabase, line: &str) -> Output {
 }
 
 async fn database_with_dead_letters(count: usize) -> TestDatabase {
-    let db = TestDatabase::new(Era::S).await;
+    let db = TestDatabase::new(Era::V0_4521).await;
     for _ in 0..count {
         db.insert(DeadLetter::outbox_without_stream()).await;
     }
@@ -142,7 +142,7 @@ async fn a_commit_that_never_arrived_is_not_called_committing() {
 
 #[suite::test]
 async fn a_commit_that_waits_for_a_standby_is_reported_and_never_cancelled() {
-    let db = TestDatabase::on_private_server(Era::S).await;
+    let db = TestDatabase::on_private_server(Era::V0_4521).await;
     let letters = [
         db.insert(DeadLetter::outbox()).await,
         db.insert(DeadLetter::outbox()).await,
@@ -280,7 +280,7 @@ async fn a_repair_whose_commit_is_lost_names_its_saga() {
 
 #[suite::test]
 async fn watch_goes_on_at_its_pace_over_a_new_connection() {
-    let db = TestDatabase::new(Era::S).await;
+    let db = TestDatabase::new(Era::V0_4521).await;
 
     // If the 30 seconds of silence counted as load, the next sample would be due after 150.
     let proxy = Proxy::new(&db);
@@ -300,7 +300,7 @@ async fn watch_goes_on_at_its_pace_over_a_new_connection() {
 
 #[suite::test]
 async fn an_answer_within_its_own_longer_timeout_is_not_cut_off() {
-    let db = TestDatabase::new(Era::S).await;
+    let db = TestDatabase::new(Era::V0_4521).await;
     let proxy = Proxy::new(&db);
     let config = "[[invariant]]\nname = \"slow\"\ntimeout = \"1m\"\n\
                   query = \"SELECT 'a' AS key FROM pg_sleep(10) WHERE random() > 1\"";
@@ -311,7 +311,7 @@ async fn an_answer_within_its_own_longer_timeout_is_not_cut_off() {
 
 #[suite::test]
 async fn a_stop_does_not_wait_for_a_polite_close() {
-    let db = TestDatabase::new(Era::S).await;
+    let db = TestDatabase::new(Era::V0_4521).await;
     let proxy = Proxy::new(&db);
     proxy.stall_at("BEGIN", 1, Stall::Before);
     let list = through(&proxy, &db, "dlq list --connect-timeout 5m").spawn();

@@ -140,7 +140,7 @@ impl Explanation {
 }
 
 // Newer services ignore an owner that isn't live.
-#[suite::test(any_era(B, C, D))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: TestDatabase) {
     let mut screens = Screens::new();
     let Service {

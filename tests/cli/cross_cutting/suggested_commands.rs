@@ -78,7 +78,7 @@ async fn lines_with_suggestions(db: &TestDatabase, twice: Uuid) -> Vec<Vec<Strin
 
     // From era E on, a recovering dead letter means that its message is requeued, so no command is
     // suggested.
-    if db.era() < Era::E {
+    if db.era() < Era::V0_2624 {
         changes.push(("replay", begun));
         reads.push(("dlq", begun));
     }
@@ -263,7 +263,7 @@ fn every_mentioned_command_in_the_sources_exists() {
 
 #[suite::test]
 async fn a_suggested_command_keeps_awkward_values_when_pasted_into_a_shell() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox().error("other")).await;
 
     for value in ["-1 left", "a\tb", "c\nd's \\ é", "e --reason f"] {

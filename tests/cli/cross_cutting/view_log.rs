@@ -165,7 +165,7 @@ fn assert_view_is_not_a_change(
     screens.add_part(&shown, "what was seen", line.unwrap());
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts(db: TestDatabase) {
     db.insert(DeadLetter::outbox().metadata(json!({"iban": "DE89370400"})))
         .await;
@@ -195,7 +195,7 @@ async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts(db: Tes
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn an_export_is_recorded_by_its_filter_and_its_number(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letter(&db).await;
@@ -220,7 +220,7 @@ async fn an_export_is_recorded_by_its_filter_and_its_number(db: TestDatabase) {
     screens.add(&listed);
 }
 
-#[suite::test(quick, era(C))]
+#[suite::test(quick, era(V0_1024))]
 async fn the_policy_says_where_looks_are_recorded(db: TestDatabase) {
     let mut screens = Screens::new();
     let (message, _) = insert_dead_letter(&db).await;
@@ -257,7 +257,7 @@ async fn the_policy_says_where_looks_are_recorded(db: TestDatabase) {
     assert_eq!(look("staging"), 3);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning(db: TestDatabase) {
     let mut screens = Screens::new();
     let (message, _) = insert_dead_letter(&db).await;

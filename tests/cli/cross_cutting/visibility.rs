@@ -54,7 +54,7 @@ fn metric_value<'o>(output: &'o Output, name: &str, label: &str) -> Option<&'o s
 
 #[suite::test(quick)]
 async fn hidden_rows_are_an_error() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox()).await;
     db.execute(HIDE).await;
 
@@ -79,7 +79,7 @@ async fn hidden_rows_are_an_error() {
 
 #[suite::test]
 async fn a_partial_view_is_marked_and_changes_nothing() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox()).await;
     let shown = db.insert(DeadLetter::outbox()).await;
     db.execute(&format!(
@@ -128,7 +128,7 @@ async fn a_partial_view_is_marked_and_changes_nothing() {
 
 #[suite::test]
 async fn hidden_rows_close_no_findings() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox()).await;
     run(&db, "invariant check no-dead-letters").expect_status(1);
     db.execute(HIDE).await;
@@ -145,7 +145,7 @@ async fn hidden_rows_close_no_findings() {
 
 #[suite::test]
 async fn a_standby_of_unknown_lag_is_never_ok() {
-    let db = TestDatabase::on_private_server(Era::EPlus).await;
+    let db = TestDatabase::on_private_server(Era::StandAlone).await;
     db.insert(Row::gone_instance()).await;
     run(&db, "check dead-letters standby").expect_status(0);
     db.cluster().restart_as_standby();
@@ -179,7 +179,7 @@ async fn a_standby_of_unknown_lag_is_never_ok() {
 
 #[suite::test]
 async fn an_acknowledgement_survives_later_runs_and_reaches_the_metrics() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox()).await;
     run(&db, "invariant check").expect_status(1);
 
@@ -237,7 +237,7 @@ async fn hidden_sagas_close_no_findings() {
 
 #[suite::test]
 async fn each_service_has_its_own_recovery_rules() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     add_billing_service(&db).await;
     for letter in [
         DeadLetter::outbox(),

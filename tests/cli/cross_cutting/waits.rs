@@ -13,7 +13,7 @@ const COUNTING: &str = "verifying audit log";
 
 /// A database with one dead letter, and the session that keeps others from reading it.
 async fn locked_database() -> (TestDatabase, PgConnection) {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox()).await;
     let holder = hold_lock(&db, "LOCK TABLE wh_dead_letters").await;
     (db, holder)
@@ -79,7 +79,7 @@ async fn a_wait_is_shown_while_the_result_goes_to_a_file() {
 
 #[suite::test]
 async fn a_pipeline_and_a_background_job_leave_the_terminal_alone() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let tables = "LOCK TABLE wh_dead_letters, whizbang_operator.operations";
     let _holder = hold_lock(&db, tables).await;
 
@@ -131,7 +131,7 @@ async fn a_step_of_a_runbook_shows_its_wait() {
 
 #[suite::test]
 async fn an_interrupted_count_is_erased_before_the_error() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let _holder = hold_lock(&db, "LOCK TABLE whizbang_operator.operations").await;
     let verify = Whizbang::new(&db).args(["audit", "verify", "--lock-timeout", "60s"]);
 
@@ -158,7 +158,7 @@ async fn a_pipe_is_not_told_about_a_wait() {
 #[suite::test]
 async fn a_fleet_names_the_profiles_that_have_not_answered() {
     let (slow, holder) = locked_database().await;
-    let quick = TestDatabase::new(Era::EPlus).await;
+    let quick = TestDatabase::new(Era::StandAlone).await;
     let config = format!(
         "[profile.quick]\nurl = '{}'\n[profile.slow]\nurl = '{}'\n\
          [fleet.shop]\nprofiles = ['quick', 'slow']\n",

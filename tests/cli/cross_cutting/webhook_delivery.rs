@@ -97,7 +97,7 @@ fn notify(program: Whizbang, config: &str, args: &[&str]) -> Output {
 
 #[suite::test]
 async fn headers_are_sent_and_a_refusal_says_why_without_repeating_them() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let server = ScriptedServer::start(&[(
         "403 Forbidden\r\nRetry-After: 1",
         "invalid_token for %2Fhook%2Fpath-s3cret with s3cretOne and s3cretTwo",
@@ -123,7 +123,7 @@ async fn headers_are_sent_and_a_refusal_says_why_without_repeating_them() {
 
 #[suite::test]
 async fn nothing_is_posted_without_a_valid_value_for_each_header() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let server = ScriptedServer::start(&[]);
 
     for command in [r#"printf "s3cret\rX-Other: 1""#, "echo s3cret; exit 3"] {
@@ -138,7 +138,7 @@ async fn nothing_is_posted_without_a_valid_value_for_each_header() {
 
 #[suite::test]
 async fn a_post_is_retried_only_if_no_later_run_would_repeat_it() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox().needs_decision()).await;
 
     let dir = tempfile::tempdir().unwrap();
@@ -165,7 +165,7 @@ async fn a_post_is_retried_only_if_no_later_run_would_repeat_it() {
 
 #[suite::test]
 async fn retries_end_after_three_attempts() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let server = ScriptedServer::start(&[("", ""), ("429 Wait", ""), ("500 Oops", "rollup_error")]);
 
     notify(Whizbang::new(&db), &server.config(), REPORT)
@@ -176,7 +176,7 @@ async fn retries_end_after_three_attempts() {
 
 #[suite::test]
 async fn a_refusal_by_the_proxy_is_named() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let webhook = ScriptedServer::start(&[]);
 
     for (scheme, status, expected) in [
@@ -201,7 +201,7 @@ async fn a_refusal_by_the_proxy_is_named() {
 
 #[suite::test]
 async fn a_post_goes_through_the_proxy_of_its_scheme_or_fails() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let webhook = ScriptedServer::start(&[]);
     let proxy = ScriptedServer::start(&[]);
     let http = &format!("http://{}", proxy.address);
@@ -236,7 +236,7 @@ async fn a_post_goes_through_the_proxy_of_its_scheme_or_fails() {
 
 #[suite::test]
 async fn a_server_without_tls_is_named() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("https://{}/{SECRET}", listener.local_addr().unwrap());
     std::thread::spawn(move || {
@@ -296,7 +296,7 @@ fn config_check_rejects_an_unusable_url_or_header() {
 
 #[suite::test]
 async fn an_empty_url_affects_only_its_own_webhook() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let server = ScriptedServer::start(&[]);
     let config = server.config() + "[notify.empty]\nformat = 'slack'\nurl = ''";
 

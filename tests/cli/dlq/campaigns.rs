@@ -22,7 +22,7 @@ fn held_dead_letter() -> Row {
         .column("recovery_attempts", 3)
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_cohort_is_labelled_with_its_most_common_error(db: TestDatabase) {
     for (error, age) in [
         ("Order 17 timed out", "-3h"),
@@ -37,7 +37,7 @@ async fn a_cohort_is_labelled_with_its_most_common_error(db: TestDatabase) {
     assert_eq!(report.json()["data"][0]["error"], "Order 18 timed out");
 }
 
-#[suite::test(quick, each_era(D, S, EPlus))]
+#[suite::test(quick, each_era(V0_2603, V0_4521, StandAlone))]
 async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
     let mut screens = Screens::new();
     let probe = db.insert(held_dead_letter()).await;
@@ -103,7 +103,7 @@ async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
     assert_eq!(released["running"], true, "some are still held");
 }
 
-#[suite::test(quick, any_era(D, S, EPlus))]
+#[suite::test(quick, any_era(V0_2603, V0_4521, StandAlone))]
 async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
     for _ in 0..3 {
         db.insert(held_dead_letter()).await;
@@ -148,7 +148,7 @@ async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
     unknown.assert_stderr_contains("dlq campaigns");
 }
 
-#[suite::test(any_era(D, S, EPlus))]
+#[suite::test(any_era(V0_2603, V0_4521, StandAlone))]
 async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
     let mut screens = Screens::new();
     let schedule = db.insert(Row::schedule(1)).await;
@@ -165,7 +165,7 @@ async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_service_without_campaigns_says_when_they_were_introduced(db: TestDatabase) {
     let mut screens = Screens::new();
 

@@ -13,7 +13,7 @@ use crate::support::screens::Screens;
 
 #[suite::test(quick, each_era)]
 async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D, Era::S]);
+    let mut screens = Screens::changing_in(&[Era::V0_2603, Era::V0_4521]);
     let letter = DeadLetter::outbox;
     let later = db
         .insert(letter().column("next_recovery_at", time("2h")).reason(2))
@@ -59,7 +59,7 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
         (json!(later), json!("recover"), json!("1 of 3")),
     ];
 
-    if db.era() >= Era::E {
+    if db.era() >= Era::V0_2624 {
         // The third dead letter is not due, because its message is already requeued.
         expected.remove(2);
     }
@@ -119,7 +119,7 @@ async fn due_pages_by_time(db: TestDatabase) {
 
 #[suite::test(each_era)]
 async fn due_at_once_comes_before_due_never(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D, Era::S]);
+    let mut screens = Screens::changing_in(&[Era::V0_2603, Era::V0_4521]);
     let never = db
         .insert(DeadLetter::inbox().column("next_recovery_at", "infinity"))
         .await;
@@ -180,7 +180,7 @@ async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
         assert_eq!(due(&filter), [wanted.to_string()], "{filter:?}");
     }
 
-    let began = if db.era() >= Era::E {
+    let began = if db.era() >= Era::V0_2624 {
         vec![]
     } else {
         vec![other.to_string()]
@@ -217,7 +217,10 @@ async fn due_does_not_promise_to_recover_into_an_unknown_table(db: TestDatabase)
             "SELECT recovery_status FROM wh_dead_letters WHERE dead_letter_id = '{id}'"
         ))
         .await;
-    assert_eq!((recovered, status), (false, i32::from(db.era() < Era::E)));
+    assert_eq!(
+        (recovered, status),
+        (false, i32::from(db.era() < Era::V0_2624))
+    );
 }
 
 #[suite::test(any_era)]

@@ -129,7 +129,7 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
         (WorkTable::Outbox, "created_at"),
         (WorkTable::Inbox, "received_at"),
     ] {
-        if db.era() >= Era::E && table == WorkTable::Inbox {
+        if db.era() >= Era::V0_2624 && table == WorkTable::Inbox {
             continue; // The service alone puts it back.
         }
 
@@ -483,7 +483,7 @@ async fn a_dry_run_sends_nothing(db: TestDatabase) {
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
-#[suite::test(each_era(C, D))]
+#[suite::test(each_era(V0_1024, V0_2603))]
 async fn a_brokers_message_can_be_edited(db: TestDatabase) {
     let broker = db.insert(DeadLetter::broker()).await;
 
@@ -712,7 +712,7 @@ async fn the_copy_keeps_its_place_if_the_followers_return_later(db: TestDatabase
 
     // Older workers sort by id, and the claim by time.
     let mut orders = vec!["message_id", "created_at, message_id"];
-    orders.extend((db.era() == Era::EPlus).then_some("emission_position"));
+    orders.extend((db.era() == Era::StandAlone).then_some("emission_position"));
     for order in orders {
         let steps = format!(
             "SELECT array_agg((event_data ->> 'step')::int ORDER BY {order}) FROM wh_outbox"

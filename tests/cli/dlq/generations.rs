@@ -7,7 +7,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 
 async fn database_with_refused_event() -> TestDatabase {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(
         DeadLetter::outbox()
             .at("-2h")

@@ -330,12 +330,12 @@ async fn the_largest_groups_come_first_and_the_rest_is_counted(db: TestDatabase)
         .expect_status(4);
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn groups_of_several_services_stay_apart(db: TestDatabase) {
     add_billing_service(&db).await;
     db.insert(DeadLetter::outbox().error(&timeout_error(1)))
         .await;
-    if db.era() != Era::B {
+    if db.era() != Era::V0_962 {
         db.execute(&format!(
             "INSERT INTO {BILLING}.wh_dead_letters SELECT * FROM wh_dead_letters"
         ))
@@ -347,7 +347,7 @@ async fn groups_of_several_services_stay_apart(db: TestDatabase) {
         .iter()
         .map(|group| group["service"].as_str().unwrap())
         .collect();
-    let expected = if db.era() == Era::B {
+    let expected = if db.era() == Era::V0_962 {
         vec!["public"]
     } else {
         vec![BILLING, "orders_svc"]
@@ -358,7 +358,7 @@ async fn groups_of_several_services_stay_apart(db: TestDatabase) {
 
 #[suite::test]
 async fn a_long_trace_is_grouped_by_its_application_frames() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     for frame_count in [1, 100] {
         let frames =
             "   at System.Net.Http.HttpConnectionPool.ConnectAsync()\n".repeat(frame_count);
@@ -383,7 +383,7 @@ async fn a_long_trace_is_grouped_by_its_application_frames() {
 
 #[suite::test]
 async fn people_see_a_real_error_and_are_warned_about_mixed_verdicts() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let error = "Shop.LabelException: no label for parcel 17";
     // A transport exception is transient, and a validation error is not.
     for reason in [2, 2, 4] {
@@ -401,7 +401,7 @@ async fn people_see_a_real_error_and_are_warned_about_mixed_verdicts() {
     Screens::new().add(&Whizbang::new(&db).args(["dlq", "groups"]).run());
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn errors_with_a_common_stack_are_grouped_as_if_they_were_read_whole(db: TestDatabase) {
     db.insert(DeadLetter::outbox().at("-3h")).await;
     db.execute(
@@ -430,7 +430,7 @@ async fn errors_with_a_common_stack_are_grouped_as_if_they_were_read_whole(db: T
     assert_eq!(fetch_groups(&db, &["--group", signature]), groups[..1]);
 }
 
-#[suite::test(each_era(B, C))]
+#[suite::test(each_era(V0_962, V0_1024))]
 async fn the_suggestions_name_a_service_wherever_its_dead_letters_are(db: TestDatabase) {
     let letter = DeadLetter::outbox().error(&timeout_error(1)).at("-1h");
     let id = db.insert(letter.column("recovery_attempts", 9)).await;
@@ -461,7 +461,7 @@ async fn the_suggestions_name_a_service_wherever_its_dead_letters_are(db: TestDa
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn one_hold_is_suggested_for_all_that_a_replay_has_left(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     for error in [

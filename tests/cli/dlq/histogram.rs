@@ -94,7 +94,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
 
 #[suite::test(each_era)]
 async fn lists_and_histograms_report_an_unmatched_where_alike(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D, Era::S]);
+    let mut screens = Screens::changing_in(&[Era::V0_2603, Era::V0_4521]);
     for words in [
         ["dlq", "list"],
         ["dlq", "due"],

@@ -44,7 +44,7 @@ fn import(db: &TestDatabase, lines: &str, args: &[&str]) -> Output {
 
 #[suite::test(each_era)]
 async fn csv_round_trips_exactly(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D]);
+    let mut screens = Screens::changing_in(&[Era::V0_2603]);
     insert_dead_letters(&db).await;
     let before = db.checksum_wh_tables().await;
     let csv = export_as(&db, "csv");
@@ -477,7 +477,7 @@ fn utf16(text: &str) -> Vec<u8> {
 
 #[suite::test]
 async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     insert_dead_letters(&db).await;
     let before = db.checksum_wh_tables().await;
     let lines = export(&db);
@@ -558,7 +558,7 @@ async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
 #[suite::test]
 async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox()).await;
 
     let line = export(&db);
@@ -620,7 +620,7 @@ async fn a_file_that_is_edited_after_the_question_is_not_imported(db: TestDataba
     );
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_answers_name_the_format_and_only_what_is_due(db: TestDatabase) {
     let due = db.insert(DeadLetter::outbox()).await;
     db.insert(DeadLetter::outbox().column("recovery_status", 2))

@@ -207,7 +207,7 @@ async fn a_page_ends_with_a_cursor_that_leads_to_the_next(db: TestDatabase) {
     dlq_list(&db, &["--after", "nonsense"]).expect_status(2);
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn oldest_first_reverses_the_list(db: TestDatabase) {
     let mut screens = Screens::new();
     add_billing_service(&db).await;
@@ -216,7 +216,7 @@ async fn oldest_first_reverses_the_list(db: TestDatabase) {
         all.push(db.insert(DeadLetter::outbox()).await);
     }
 
-    if db.era() != Era::B {
+    if db.era() != Era::V0_962 {
         db.execute(&format!(
             "WITH moved AS (DELETE FROM wh_dead_letters WHERE dead_letter_id IN ('{}', '{}')
                RETURNING *)
@@ -360,7 +360,7 @@ async fn insert_odd_rows(db: &TestDatabase, id: Uuid) -> Vec<Uuid> {
 }
 
 // This test is slow, so it lists only two eras.
-#[suite::test(any_era(C, EPlus))]
+#[suite::test(any_era(V0_1024, StandAlone))]
 async fn list_and_show_survive_odd_rows(db: TestDatabase) {
     let id = Uuid::now_v7();
     let letters = insert_odd_rows(&db, id).await;
@@ -438,7 +438,7 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
 
 #[suite::test(quick, each_era)]
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D, Era::S]);
+    let mut screens = Screens::changing_in(&[Era::V0_2603, Era::V0_4521]);
     let good = db.insert(DeadLetter::outbox()).await;
     let odd = db.insert(DeadLetter::inbox()).await;
     db.execute(&format!(
@@ -490,7 +490,7 @@ async fn a_table_shows_the_first_line_of_an_error_escaped(db: TestDatabase) {
     assert_eq!(table, "ERROR\nboom \\u{1b}[31m\n");
 }
 
-#[suite::test(quick, era(C))]
+#[suite::test(quick, era(V0_1024))]
 async fn no_format_lets_an_error_control_the_terminal(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error("boom \u{9b}2J\u{1b}[31m\u{202e}\r!"))
         .await;
@@ -532,10 +532,10 @@ async fn the_list_takes_eight_round_trips_at_most(db: TestDatabase) {
     assert!((1..=8).contains(&trips), "{trips} round trips");
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn several_services_are_merged_newest_first(db: TestDatabase) {
     add_billing_service(&db).await;
-    let shared = db.era() == Era::B;
+    let shared = db.era() == Era::V0_962;
     let home = if shared { "public" } else { BILLING };
     let mut expected = Vec::new();
     for number in 0..6 {

@@ -320,7 +320,7 @@ async fn a_dead_letter_that_could_not_be_restored_is_not_purged(db: TestDatabase
     assert_eq!(count_dead_letters(&db).await, 1);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_purge_says_how_long_the_bodies_stay(db: TestDatabase) {
     for _ in 0..2 {
         db.insert(DeadLetter::outbox().given_up().at("-60d")).await;

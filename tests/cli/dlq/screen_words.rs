@@ -31,7 +31,7 @@ async fn insert(db: &TestDatabase, error: &str, columns: Value) -> Uuid {
 
 const TIMEOUT: &str = "System.TimeoutException: no answer";
 
-#[suite::test(any_era(D, EPlus))]
+#[suite::test(any_era(V0_2603, StandAlone))]
 async fn each_status_selects_the_dead_letters_that_show_it(db: TestDatabase) {
     let states = [
         ("needs-decision", json!({})),
@@ -56,7 +56,7 @@ async fn each_status_selects_the_dead_letters_that_show_it(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_cause_selects_what_the_screens_show(db: TestDatabase) {
     let certificate = "System.Security.Authentication.AuthenticationException: The remote \
                        certificate is invalid according to the validation procedure.";
@@ -95,7 +95,7 @@ async fn a_cause_selects_what_the_screens_show(db: TestDatabase) {
     run(&db, "dlq groups").assert_stdout_contains("check first");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn closed_groups_never_hide_an_open_one(db: TestDatabase) {
     for name in ["Old", "Old", "Older", "Older"] {
         let error = format!("Shop.{name}Exception: gone");
@@ -123,7 +123,7 @@ async fn closed_groups_never_hide_an_open_one(db: TestDatabase) {
     assert_eq!(report["data"][0]["count"], 1);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_group_counts_what_its_flag_selects(db: TestDatabase) {
     insert(&db, TIMEOUT, json!({})).await;
     insert(&db, TIMEOUT, json!({"recovery_status": 0})).await;
@@ -150,7 +150,7 @@ async fn a_group_counts_what_its_flag_selects(db: TestDatabase) {
     assert_eq!(hold.json()["summary"]["matched"], 2);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_name_of_a_projection_is_a_type(db: TestDatabase) {
     let letter = DeadLetter::perspective().perspective("Shop.Read_Models.TimelineProjection");
     let id = db.insert(letter).await;
@@ -161,7 +161,7 @@ async fn the_name_of_a_projection_is_a_type(db: TestDatabase) {
     assert!(list(&db, &["--type", "Shop.*"]).is_empty());
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn mistakes_get_a_hint(db: TestDatabase) {
     let mut screens = Screens::new();
     insert(
@@ -189,7 +189,7 @@ async fn mistakes_get_a_hint(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_report_with_sorted_keys_is_a_list_of_ids(db: TestDatabase) {
     let id = insert(&db, TIMEOUT, json!({})).await;
     let mut report = run(&db, "dlq list -o json").json();

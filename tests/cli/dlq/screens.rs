@@ -24,9 +24,9 @@ struct Incident {
 
 impl Incident {
     async fn new() -> Self {
-        let db = TestDatabase::new(Era::EPlus).await;
+        let db = TestDatabase::new(Era::StandAlone).await;
         let letter = |error, reason, age| {
-            DeadLetter::outbox_in_era_e()
+            DeadLetter::outbox_since_0_2624()
                 .with_tenant()
                 .stream(Uuid::nil())
                 .error(error)
@@ -128,7 +128,7 @@ async fn a_narrow_terminal_gives_the_room_to_the_error() {
 
 #[suite::test]
 async fn a_canary_is_not_suggested_after_one_has_failed() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let letter = |age| {
         let letter = DeadLetter::outbox_without_stream().at(age);
         letter.error("Shop.TaxException: The ledger is closed")

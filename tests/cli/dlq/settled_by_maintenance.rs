@@ -25,7 +25,7 @@ fn run_json(db: &TestDatabase, args: &[&str]) -> Value {
 #[suite::test]
 async fn a_settled_dead_letter_is_not_shown_as_replayed() {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let id = db
         .insert(DeadLetter::perspective().at("-10m"))
         .await
@@ -50,7 +50,7 @@ async fn a_settled_dead_letter_is_not_shown_as_replayed() {
 
 #[suite::test]
 async fn a_message_that_maintenance_settled_does_not_count_as_handled() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let id = db

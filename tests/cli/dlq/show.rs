@@ -55,7 +55,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
         // From era E on, the service holds a dead letter once a newer one supersedes it.
         assert_eq!(
             rows[1]["recovery_status"],
-            if db.era() >= Era::E {
+            if db.era() >= Era::V0_2624 {
                 "held"
             } else {
                 "recovered"
@@ -88,7 +88,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
 
 #[suite::test(each_era)]
 async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D, Era::S]);
+    let mut screens = Screens::changing_in(&[Era::V0_2603, Era::V0_4521]);
     let letter = |reason| {
         DeadLetter::outbox()
             .reason(reason)
@@ -194,9 +194,9 @@ async fn show_says_which_ids_are_unknown_and_does_the_rest(db: TestDatabase) {
     run(&db, &["dlq", "show", "nonsense"]).expect_status(2);
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn copies_in_other_schemas_are_named(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::C, Era::S]);
+    let mut screens = Screens::changing_in(&[Era::V0_1024, Era::V0_4521]);
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let show = || {
         data_rows(
@@ -213,7 +213,7 @@ async fn copies_in_other_schemas_are_named(db: TestDatabase) {
     let source = format!("{}.wh_dead_letters", db.era().dead_letter_schema());
 
     // Era B keeps dead letters in `public`, and a migrated service has its own copy (facts §0).
-    let copy = if db.era() == Era::B {
+    let copy = if db.era() == Era::V0_962 {
         BILLING
     } else {
         "public"

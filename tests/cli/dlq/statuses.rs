@@ -40,7 +40,7 @@ fn select(db: &TestDatabase, status: &str) -> BTreeSet<String> {
     output.stdout.lines().map(str::to_owned).collect()
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn filters_counts_and_metrics_agree_with_the_status_field(db: TestDatabase) {
     insert_grid(&db).await;
     let all = "--status open,closed";
@@ -110,10 +110,10 @@ async fn filters_counts_and_metrics_agree_with_the_status_field(db: TestDatabase
     }
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn each_status_follows_from_the_stored_columns(db: TestDatabase) {
     insert_grid(&db).await;
-    let follows_message = db.era() >= Era::E;
+    let follows_message = db.era() >= Era::V0_2624;
     let letters = format!(
         "SELECT *, NOT recovered AND NOT queued AND status <> 4 AS open,
                 status = 0 AND source_table = 'wh_inbox' AND recovery_attempts < 3 AS retried,

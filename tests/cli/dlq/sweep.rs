@@ -55,7 +55,7 @@ async fn a_sweep_has_the_same_result_as_that_of_the_service(db: TestDatabase) {
             (4, 3),
             (3, 0),
         ] {
-            if status == 1 && db.era() >= Era::E {
+            if status == 1 && db.era() >= Era::V0_2624 {
                 continue; // What was put back would run twice: ours leaves it alone.
             }
 

@@ -50,7 +50,7 @@ fn fetch_all_pages(db: &TestDatabase, flags: &[&str]) -> Value {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_new_match_beyond_the_first_page_is_reported(db: TestDatabase) {
     let old = db.insert(DeadLetter::outbox().at("-2days")).await;
     db.insert(DeadLetter::outbox().needs_decision()).await;
@@ -115,7 +115,7 @@ async fn the_newest_dead_letter_of_a_message_is_shown_first(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_truncated_list_of_ids_warns_even_when_quiet(db: TestDatabase) {
     insert_old_dead_letters(&db, 3).await;
     let list = |limit| {

@@ -7,7 +7,7 @@ use crate::support::era::Era;
 
 #[suite::test]
 async fn a_page_of_a_large_table_has_no_totals() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     for _ in 0..2 {
         db.insert(DeadLetter::outbox()).await;
     }

@@ -151,13 +151,13 @@ async fn insert_work_row(db: &TestDatabase, table: &str, id: Uuid, seed: u64) {
         fixed.extend([("event_id", literal(id)), ("stream_id", stream.clone())]);
         fixed.push(("event_data", literal("{}")));
         insert_row(db, "wh_event_store", &fixed, seed).await;
-        if db.era() >= Era::C {
+        if db.era() >= Era::V0_1024 {
             insert_row(db, "wh_event_body", &fixed, seed).await;
         }
     }
     insert_row(db, table, &fixed, seed).await;
 
-    if table == "wh_inbox" && db.era() >= Era::D {
+    if table == "wh_inbox" && db.era() >= Era::V0_2603 {
         for column in ["stream_id", "is_event"] {
             let value = format!("(SELECT {column} FROM wh_inbox WHERE message_id = '{id}')");
             fixed.push((column, value));
@@ -166,7 +166,7 @@ async fn insert_work_row(db: &TestDatabase, table: &str, id: Uuid, seed: u64) {
     }
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn any_work_row_is_promoted_and_replayed_or_refused(db: TestDatabase) {
     let tables = ["wh_outbox", "wh_inbox", "wh_perspective_events"];
     let mut replayed_tables = Vec::new();
@@ -197,7 +197,7 @@ async fn any_work_row_is_promoted_and_replayed_or_refused(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn any_dead_letter_is_replayed_or_refused(db: TestDatabase) {
     let sources = [
         "wh_outbox",
@@ -254,7 +254,7 @@ async fn any_dead_letter_is_replayed_or_refused(db: TestDatabase) {
     assert!(replayed_count >= 3, "{replayed_count}");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_missing_envelope_type_is_filled_in_but_a_wrong_one_is_noticed(db: TestDatabase) {
     let id = Uuid::from_u128(1);
     db.execute(&format!(

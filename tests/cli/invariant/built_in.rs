@@ -227,7 +227,7 @@ async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDa
 
 #[suite::test]
 async fn a_dead_letter_in_two_places_is_found() {
-    for era in [Era::C, Era::D] {
+    for era in [Era::V0_1024, Era::V0_2603] {
         let db = TestDatabase::new(era).await;
         let output = check(&db, &["dead-letter-in-two-places"]);
         assert_eq!(
@@ -267,7 +267,7 @@ async fn a_dead_letter_in_two_places_is_found() {
     }
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn an_inbox_row_without_a_state_row_is_found(db: TestDatabase) {
     db.insert(Row::inbox()).await;
     assert!(violating_keys(&db, "inbox-without-state").is_empty());
@@ -366,7 +366,7 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
             )
         };
 
-        let state = if db.era() >= Era::D && table == WorkTable::Inbox {
+        let state = if db.era() >= Era::V0_2603 && table == WorkTable::Inbox {
             "wh_inbox_state"
         } else {
             table.name()
@@ -461,7 +461,7 @@ async fn a_stream_that_an_at_most_once_row_blocks_indefinitely_is_found(db: Test
     assert_eq!(violating_keys(&db, name), [row.to_string()]);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn unread_violations_do_not_count_as_gone(db: TestDatabase) {
     // Fill the read limit with rows of a repeatable schedule, so that any other rows go unread.
     db.execute(
@@ -480,7 +480,7 @@ async fn unread_violations_do_not_count_as_gone(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_short_retention_makes_no_fresh_row_a_violation(db: TestDatabase) {
     db.execute(
         "INSERT INTO wh_settings (setting_key, setting_value, value_type)
@@ -530,7 +530,9 @@ async fn built_in_invariants_know_their_eras(db: TestDatabase) {
         .collect();
 
     let expected: &[&str] = match db.era() {
-        Era::D | Era::E | Era::S | Era::EPlus => &["dead-letter-in-two-places"],
+        Era::V0_2603 | Era::V0_2624 | Era::V0_4521 | Era::StandAlone => {
+            &["dead-letter-in-two-places"]
+        }
         _ => &["inbox-without-state", "dead-letter-in-two-places"],
     };
     assert_eq!(not_applicable, expected);

@@ -150,7 +150,7 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
     whizbang(&db, &config).args(args).run().expect_status(1);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn long_query_output_is_truncated(db: TestDatabase) {
     let long =
         "[[invariant]]\nname = 'long'\nquery = \"SELECT 1 AS key, repeat('x', 1000000) AS x\"\n";
@@ -168,7 +168,7 @@ async fn long_query_output_is_truncated(db: TestDatabase) {
     assert!(kept < 10_000, "{kept}");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn an_unknown_name_lists_the_valid_ones(db: TestDatabase) {
     let mut screens = Screens::new();
 
@@ -180,7 +180,7 @@ async fn an_unknown_name_lists_the_valid_ones(db: TestDatabase) {
     screens.add(&output);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn an_invariant_of_other_profiles_does_not_hold_here(db: TestDatabase) {
     let config = format!(
         "[profile.here]\nurl = '{url}'\n[profile.there]\nurl = '{url}'\n
@@ -212,7 +212,7 @@ async fn an_invariant_of_other_profiles_does_not_hold_here(db: TestDatabase) {
     assert_eq!(names(&[]), "everywhere", "a URL is no profile");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn invariants_in_a_broken_configuration_are_not_silently_skipped(db: TestDatabase) {
     let mut screens = Screens::new();
 
@@ -227,7 +227,7 @@ async fn invariants_in_a_broken_configuration_are_not_silently_skipped(db: TestD
 #[suite::test]
 async fn people_see_the_worst_result_first() {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
+    let db = TestDatabase::new(Era::V0_1024).await;
     let config = r#"
 [[invariant]]
 name = "untidy"

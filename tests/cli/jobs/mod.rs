@@ -29,7 +29,7 @@ struct Job {
 impl Job {
     async fn new(runbook: &str) -> Self {
         let job = Self {
-            db: TestDatabase::new(Era::EPlus).await,
+            db: TestDatabase::new(Era::StandAlone).await,
             folder: tempfile::tempdir().unwrap(),
         };
         job.rewrite(runbook);

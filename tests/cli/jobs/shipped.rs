@@ -135,7 +135,7 @@ fn the_steps_that_are_commented_out_are_valid() {
     check.args([file]).run().assert_stderr_contains("3 steps");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_job_that_prunes_follows_the_configured_retention(db: TestDatabase) {
     db.insert(DeadLetter::outbox().given_up().at("-200d")).await;
     run_change(&db, &["dlq", "purge", "--older-than", "90d"]).expect_status(0);

@@ -12,7 +12,7 @@ use crate::support::row::Row;
 
 const CLAIM_TYPE: &str = "Whizbang.Core.Offloads.BodyClaimEnvelopePayload, Whizbang.Core";
 
-#[suite::test(quick, each_era(C, D, EPlus))]
+#[suite::test(quick, each_era(V0_1024, V0_2603, StandAlone))]
 async fn an_offloaded_message_is_not_requeued(db: TestDatabase) {
     let claim = json!({
         "Claim": {"ProviderName": "blob", "StorageKey": "2026/11/abc"},
@@ -93,7 +93,7 @@ async fn the_correlation_id_in_the_hops_joins_a_journey(db: TestDatabase) {
     journey.assert_stdout_contains(&cause.to_string());
 }
 
-#[suite::test(any_era(C, D))]
+#[suite::test(any_era(V0_1024, V0_2603))]
 async fn an_occurrence_is_found_and_edited_by_its_payload(db: TestDatabase) {
     let message = Uuid::now_v7();
     let payload = json!({"OrderNumber": "SO-1041", "Total": 12.34});

@@ -4,7 +4,7 @@ use super::{field, run};
 use crate::support::data::{CUSTOM_GENERATION, DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn only_a_generation_of_the_application_makes_an_error_new(db: TestDatabase) {
     for (generation, is_new) in [(GENERATION, false), (CUSTOM_GENERATION, true)] {
         db.execute("DELETE FROM wh_dead_letters").await;
@@ -17,7 +17,7 @@ async fn only_a_generation_of_the_application_makes_an_error_new(db: TestDatabas
 }
 
 // On newer schemas, no sweep releases a held dead letter.
-#[suite::test(era(B))]
+#[suite::test(era(V0_962))]
 async fn a_hold_until_deploy_warns_if_no_ordinary_deploy_would_end_it(db: TestDatabase) {
     for (generation, warns) in [(GENERATION, true), (CUSTOM_GENERATION, false)] {
         let letter = DeadLetter::outbox_without_stream().generation(generation);

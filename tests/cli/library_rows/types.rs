@@ -10,7 +10,7 @@ use crate::support::database::TestDatabase;
 use crate::support::library::{self, envelope_type, queued_type, stored_type};
 use crate::support::row::Row;
 
-#[suite::test(quick, era(EPlus))]
+#[suite::test(quick, era(StandAlone))]
 async fn a_superseded_event_is_refused(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = DeadLetter::inbox()
@@ -29,7 +29,7 @@ async fn a_superseded_event_is_refused(db: TestDatabase) {
     assert_eq!(refusal(&db, &["replay", &id.to_string()]), "superseded");
 }
 
-#[suite::test(any_era(C, EPlus))]
+#[suite::test(any_era(V0_1024, StandAlone))]
 async fn an_import_is_an_event_if_the_event_store_has_its_type(db: TestDatabase) {
     let event = Row::unrelated_stored_event()
         .message_type(&stored_type("StockReserved"))
@@ -152,7 +152,7 @@ async fn the_name_of_a_type_is_not_redacted(db: TestDatabase) {
     assert!(!report.stdout.contains("PublicKeyToken=[") && !report.stdout.contains("hunter2"));
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_replayed_message_with_a_handler_is_not_taken_for_deleted(db: TestDatabase) {
     db.execute(&format!(
         "INSERT INTO wh_message_associations

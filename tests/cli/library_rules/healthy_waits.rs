@@ -25,12 +25,12 @@ async fn a_stopped_owner_is_blamed_only_where_the_claim_respects_it(db: TestData
     let listed = first_row(&db, "stream blocked");
 
     let is_stuck = worker.claim(WorkTable::Perspective).await.is_empty();
-    assert_eq!(is_stuck, db.era() < Era::E);
+    assert_eq!(is_stuck, db.era() < Era::V0_2624);
     assert_eq!(lane["state"] == "stalled", is_stuck, "{lane}");
     assert_eq!(listed != Value::Null, is_stuck, "{listed}");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn only_a_row_that_starves_the_inbox_is_said_to(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let interactive = Row::inbox().column("priority", 50);
@@ -65,7 +65,7 @@ async fn only_a_row_that_starves_the_inbox_is_said_to(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Inbox).await.len(), 1);
 }
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(each_era(V0_2603, StandAlone))]
 async fn idle_work_is_late_after_four_hours_or_without_an_instance(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;

@@ -66,7 +66,7 @@ fn event() -> Row {
 
 #[suite::test(quick)]
 async fn a_correlation_id_leads_from_the_origin_to_the_dead_letter() {
-    let shop = Shop::new(Era::B, Era::EPlus).await;
+    let shop = Shop::new(Era::V0_962, Era::StandAlone).await;
     let [placed, requested, other] = [Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7()];
     shop.a
         .insert(
@@ -134,7 +134,7 @@ async fn a_correlation_id_leads_from_the_origin_to_the_dead_letter() {
 
 #[suite::test]
 async fn a_trace_id_stands_in_for_a_correlation_id_that_is_not_set() {
-    let shop = Shop::new(Era::A, Era::D).await;
+    let shop = Shop::new(Era::A, Era::V0_2603).await;
     let traced = |row: Row, span: u32| {
         let traceparent = format!("00-{}-{span:016}-01", "ab".repeat(16));
         let hops = json!([{"co": Uuid::nil(), "tp": traceparent}]);
@@ -163,7 +163,7 @@ async fn a_trace_id_stands_in_for_a_correlation_id_that_is_not_set() {
 #[suite::test]
 async fn without_a_correlation_the_id_is_followed_and_an_old_event_proves_no_origin() {
     let mut screens = Screens::new();
-    let shop = Shop::new(Era::C, Era::S).await;
+    let shop = Shop::new(Era::V0_1024, Era::V0_4521).await;
     let id = shop.a.insert(event().at("-40d")).await;
     let dead = DeadLetter::inbox()
         .source(id)
@@ -183,7 +183,7 @@ async fn without_a_correlation_the_id_is_followed_and_an_old_event_proves_no_ori
 
 #[suite::test]
 async fn an_unknown_id_exits_6_and_bodies_are_refused() {
-    let shop = Shop::new(Era::B, Era::S).await;
+    let shop = Shop::new(Era::V0_962, Era::V0_4521).await;
 
     shop.show(Uuid::now_v7(), &[]).expect_status(6);
     for flag in ["--payload", "--raw"] {

@@ -15,7 +15,7 @@ use crate::support::worker::Worker;
 
 #[suite::test(quick, each_era)]
 async fn a_waiting_message_shows_its_row_and_what_comes_next(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D]);
+    let mut screens = Screens::changing_in(&[Era::V0_2603]);
     let gone = db.insert(Row::gone_instance()).await;
     let live = db.insert(Row::live_instance()).await;
     for table in WorkTable::ALL {
@@ -57,7 +57,7 @@ async fn a_waiting_message_shows_its_row_and_what_comes_next(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(D, EPlus))]
+#[suite::test(any_era(V0_2603, StandAlone))]
 async fn an_inbox_row_without_state_can_never_be_claimed(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::inbox().without_state()).await;
@@ -112,7 +112,7 @@ async fn a_large_table_without_an_index_is_skipped_with_a_warning(db: TestDataba
 
     let mut large = vec!["wh_schedule_runs"];
     // Era E has no such table.
-    if db.era() < Era::E {
+    if db.era() < Era::V0_2624 {
         db.execute(
             "ALTER TABLE wh_receptor_processing ALTER COLUMN error SET STORAGE PLAIN;
              INSERT INTO wh_receptor_processing (id, event_id, receptor_name, stream_id, error)
@@ -134,7 +134,7 @@ async fn a_large_table_without_an_index_is_skipped_with_a_warning(db: TestDataba
     assert!(!timeline(message).contains(&"schedule fired"), "{message}");
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_message_is_found_in_the_service_that_has_it(db: TestDatabase) {
     add_billing_service(&db).await;
     let ours = db.insert(Row::outbox()).await;
@@ -158,14 +158,14 @@ async fn a_message_is_found_in_the_service_that_has_it(db: TestDatabase) {
 
     // In era B the dead letter is in `public`. In later eras, the service that stores it is listed
     // too.
-    let expected = if db.era() == Era::B {
+    let expected = if db.era() == Era::V0_962 {
         vec![BILLING]
     } else {
         vec![BILLING, "orders_svc"]
     };
     assert_eq!(services(theirs), expected);
 
-    if db.era() == Era::B {
+    if db.era() == Era::V0_962 {
         db.execute(&format!("DELETE FROM {BILLING}.wh_outbox"))
             .await;
         assert_eq!(services(dead), ["public"]);

@@ -25,9 +25,9 @@ fn add_detail(screens: &mut Screens, output: &Output, what: &str) {
     screens.add_part(output, what, detail(&message_in(output), what));
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_rows_of_a_message_in_all_tables_form_one_timeline(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::C]);
+    let mut screens = Screens::changing_in(&[Era::V0_1024]);
     let id = Uuid::now_v7();
     db.insert(
         Row::outbox()
@@ -271,7 +271,7 @@ async fn a_projection_shows_its_event_and_cursor(db: TestDatabase) {
 
 #[suite::test(each_era)]
 async fn an_event_shows_its_waiting_and_dead_lettered_projections(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D]);
+    let mut screens = Screens::changing_in(&[Era::V0_2603]);
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let waiting = db
@@ -309,11 +309,11 @@ async fn an_event_shows_its_waiting_and_dead_lettered_projections(db: TestDataba
     screens.add_field(&output, "/data/0/now");
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_missing_event_body_is_distinguished_from_a_reaped_one(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::C]);
+    let mut screens = Screens::changing_in(&[Era::V0_1024]);
     let stream = Uuid::now_v7();
-    if db.era() == Era::B {
+    if db.era() == Era::V0_962 {
         // In era B the body is a NOT NULL column of the event store, so it cannot be missing.
         let event = db
             .insert(Row::stored_event(stream, 1).column("commit_sequence", Value::Null))

@@ -163,7 +163,7 @@ async fn metrics_count_the_same_as_the_overview(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn the_number_of_type_labels_is_limited(db: TestDatabase) {
     for (name, count) in [("A", 3), ("B", 2), ("C", 1), ("D", 1)] {
         for _ in 0..count {
@@ -199,7 +199,7 @@ async fn missing_tables_have_no_samples(db: TestDatabase) {
     assert_eq!(all.values("whizbang_work_rows", "table").len(), 3);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn several_services_share_a_metric_family(db: TestDatabase) {
     add_billing_service(&db).await;
 
@@ -211,7 +211,7 @@ async fn several_services_share_a_metric_family(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_textfile_is_complete_readable_and_never_up_after_a_failed_run(db: TestDatabase) {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("whizbang.prom");
@@ -289,8 +289,8 @@ fn rules_and_dashboard_name_only_existing_metrics() {
 
 #[suite::test]
 async fn services_of_the_same_name_are_told_apart_by_their_database() {
-    let one = TestDatabase::new(Era::C).await;
-    let other = TestDatabase::new(Era::C).await;
+    let one = TestDatabase::new(Era::V0_1024).await;
+    let other = TestDatabase::new(Era::V0_1024).await;
     let samples = |db: &TestDatabase| -> BTreeSet<String> {
         let text = Whizbang::new(db)
             .args(["metrics"])

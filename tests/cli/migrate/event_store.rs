@@ -13,12 +13,12 @@ async fn may_update_events(db: &TestDatabase, role: &str) -> bool {
     .await
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_grants_never_allow_an_update_of_stored_events(db: TestDatabase) {
     assert!(!may_update_events(&db, OPERATOR).await);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_grants_cover_the_triggers_that_an_append_fires(db: TestDatabase) {
     db.execute(
         "CREATE TABLE wh_noted (at timestamptz);
@@ -32,7 +32,7 @@ async fn the_grants_cover_the_triggers_that_an_append_fires(db: TestDatabase) {
              FOR EACH STATEMENT EXECUTE FUNCTION note_append()",
     )
     .await;
-    db.insert(DeadLetter::outbox_in_era_e()).await;
+    db.insert(DeadLetter::outbox_since_0_2624()).await;
 
     let replay = [
         "replay",
@@ -48,7 +48,7 @@ async fn the_grants_cover_the_triggers_that_an_append_fires(db: TestDatabase) {
     assert!(!db.scalar::<bool>(&may_update).await);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn doctor_prints_the_statement_that_revokes_an_earlier_grant(db: TestDatabase) {
     let (service, _) = db.create_role().await;
     let grant = format!("GRANT UPDATE ON wh_event_store, wh_event_body TO {OPERATOR}, {service}");

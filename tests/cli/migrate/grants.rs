@@ -75,7 +75,7 @@ fn without_server_errors(text: &str) -> String {
         .join("\n")
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn read_only_commands_need_the_read_only_grants(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     let id = Uuid::now_v7();
@@ -117,9 +117,9 @@ async fn read_only_commands_need_the_read_only_grants(db: TestDatabase) {
     read(&["message", "show", "ID"]).expect_status(0);
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::S]);
+    let mut screens = Screens::changing_in(&[Era::V0_1024, Era::V0_2603, Era::V0_4521]);
     let (_, url) = create_granted_role(&db, &["--read-only"]).await;
     for table in WorkTable::ALL {
         db.insert(table.row().failed("boom: 1").attempts(11).failures(11))
@@ -186,9 +186,9 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_reader_can_change_nothing(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::S]);
+    let mut screens = Screens::changing_in(&[Era::V0_1024, Era::V0_2603, Era::V0_4521]);
     let (_, url) = create_granted_role(&db, &["--read-only"]).await;
     let row = db.insert(Row::outbox()).await.to_string();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
@@ -242,7 +242,7 @@ async fn an_operator_can_do_everything_to_work_rows(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn a_role_is_told_what_a_newer_service_needs(db: TestDatabase) {
     let (role, url) = create_granted_role(&db, &[]).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
@@ -319,7 +319,7 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
             &[replay, &["--override-disposition"]].concat(),
         ];
 
-        if db.era() >= Era::E && table == WorkTable::Inbox {
+        if db.era() >= Era::V0_2624 && table == WorkTable::Inbox {
             // Only the service can replay these messages.
             verbs = &verbs[..7];
         }
@@ -335,7 +335,7 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
         }
     }
 
-    if db.era() >= Era::D {
+    if db.era() >= Era::V0_2603 {
         let id = db.insert(Row::inbox().without_state()).await;
         change_as(db, url, &["retry", &id.to_string()]).expect_status(0);
         let states: i64 = db
@@ -347,7 +347,7 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
     }
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
     let (role, url) = create_granted_role(&db, &[]).await;
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
@@ -525,7 +525,7 @@ async fn replay_in_every_way(db: &TestDatabase, url: &str) {
     ];
     change_as(db, url, &supersede).expect_status(0);
 
-    if db.era() != Era::B && db.era() < Era::E {
+    if db.era() != Era::V0_962 && db.era() < Era::V0_2624 {
         let broker = db.insert(DeadLetter::broker()).await.to_string();
         change_as(
             db,

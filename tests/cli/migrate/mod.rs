@@ -24,7 +24,7 @@ fn migration_count() -> u64 {
     std::fs::read_dir(dir).unwrap().count() as u64
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn commands_that_print_sql_take_no_format(db: TestDatabase) {
     let mut screens = Screens::new();
     for command in [&["plan"][..], &["grants", "--role", "oncall"]] {
@@ -216,7 +216,7 @@ async fn run_is_a_change_and_takes_a_reason_and_approval() {
     );
 }
 
-#[suite::test(quick, era(C))]
+#[suite::test(quick, era(V0_1024))]
 async fn psql_can_run_the_plan_and_nothing_is_left_to_do(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
@@ -273,7 +273,7 @@ async fn downgrade_to_first_migration(db: &TestDatabase) {
     .await;
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn an_older_schema_is_upgraded_with_its_records(db: TestDatabase) {
     downgrade_to_first_migration(&db).await;
     let id = db.insert(Row::outbox()).await.to_string();
@@ -328,7 +328,7 @@ async fn an_older_schema_is_upgraded_with_its_records(db: TestDatabase) {
     read(&["audit", "verify"]).expect_status(1);
 }
 
-#[suite::test(quick, era(C))]
+#[suite::test(quick, era(V0_1024))]
 async fn a_newer_or_edited_migration_stops_everything(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute("UPDATE whizbang_operator._sqlx_migrations SET checksum = '\\x00'")
@@ -394,7 +394,7 @@ async fn a_dry_run_suggests_yes_only_if_the_real_run_would_change_something() {
     let stderr = preview(&db, &["--expect", "70"]);
     assert!(!stderr.contains("--yes"), "{stderr}");
 
-    let db = TestDatabase::new(Era::C).await;
+    let db = TestDatabase::new(Era::V0_1024).await;
     let stderr = preview(&db, &["--stand-alone", "--schema", "another"]);
     assert!(!stderr.contains("--yes"), "{stderr}");
 
@@ -402,7 +402,7 @@ async fn a_dry_run_suggests_yes_only_if_the_real_run_would_change_something() {
     assert!(!stderr.contains("--yes"), "{stderr}");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_run_whose_commit_is_lost_asks_the_server_for_the_outcome(db: TestDatabase) {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let proxy = Proxy::for_url(&db.tcp_url());
@@ -441,7 +441,7 @@ async fn run_without_the_privilege_names_the_plan() {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn grants_quote_what_they_name(db: TestDatabase) {
     let output = migrate(&db, &["grants", "--role", "on\"call; --"]).expect_status(0);
     output.assert_stdout_contains("TO \"on\"\"call; --\";");

@@ -38,7 +38,7 @@ async fn a_stand_alone_run_serves_an_empty_database() {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_stand_alone_run_is_refused_where_a_whizbang_table_exists(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
 

@@ -193,20 +193,20 @@ async fn check(db: &TestDatabase, histories: &[History], mut screens: Screens) {
     }
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(each_era(V0_1024, StandAlone))]
 async fn all_readers_agree_after_a_replay(db: TestDatabase) {
     check(&db, REPLAYS, Screens::new()).await;
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(each_era(V0_1024, StandAlone))]
 async fn all_readers_agree_after_other_changes(db: TestDatabase) {
     check(&db, OTHER_CHANGES, Screens::new()).await;
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(each_era(V0_1024, StandAlone))]
 async fn a_canary_passes_only_if_nothing_speaks_against_it(db: TestDatabase) {
     // Only a newer service closes the dead letter when the message is finished.
-    let after_deletion = if db.era() >= Era::S { 3 } else { 0 };
+    let after_deletion = if db.era() >= Era::V0_4521 { 3 } else { 0 };
 
     for (sql, status) in [
         (Some("UPDATE wh_outbox SET scheduled_for = 'infinity'"), 3),
@@ -237,7 +237,7 @@ async fn a_canary_passes_only_if_nothing_speaks_against_it(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn no_screen_takes_a_deleted_message_for_a_success(db: TestDatabase) {
     let message = Message::insert(&db).await;
     let id = message.id.to_string();
@@ -255,7 +255,7 @@ async fn no_screen_takes_a_deleted_message_for_a_success(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(each_era(V0_1024, StandAlone))]
 async fn messages_can_be_selected_by_outcome(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let mut died = Message::insert(&db).await;
@@ -315,7 +315,7 @@ async fn a_lost_copy_leads_to_another_edit_and_not_to_the_original(db: TestDatab
     assert!(report.to_string().contains("both copies"), "{report}");
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(each_era(V0_1024, StandAlone))]
 async fn a_type_that_no_projection_uses_is_not_in_doubt(db: TestDatabase) {
     db.execute(
         "INSERT INTO wh_message_associations (message_type, association_type, target_name, service_name)
@@ -334,7 +334,7 @@ async fn a_type_that_no_projection_uses_is_not_in_doubt(db: TestDatabase) {
     watch.run().expect_status(0);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn each_way_to_run_a_queued_message_says_when_a_restart_is_needed(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     for (error, needs_restart) in [("Lifecycle stage PreInbox failed: no", true), ("no", false)] {
@@ -350,7 +350,7 @@ async fn each_way_to_run_a_queued_message_says_when_a_restart_is_needed(db: Test
     }
 }
 
-#[suite::test(each_era(C, D, EPlus))]
+#[suite::test(each_era(V0_1024, V0_2603, StandAlone))]
 async fn a_retried_message_has_not_failed_again_while_it_runs(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::outbox()).await;

@@ -58,7 +58,7 @@ fn operation_ids(rows: &[Value]) -> Value {
     rows.iter().map(|row| row["operation_id"].clone()).collect()
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_plan_is_found_by_when_and_by_whom_it_was_applied(db: TestDatabase) {
     let plan = plan_hold(&db).await;
     let row = db.insert(Row::outbox()).await.to_string();
@@ -112,7 +112,7 @@ async fn a_plan_is_found_by_when_and_by_whom_it_was_applied(db: TestDatabase) {
     assert_eq!(list_operations(&db, &["--action", "hold"])[0]["undone"], 2);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_new_rule_of_the_policy_applies_to_a_stored_plan(db: TestDatabase) {
     let plan = plan_hold(&db).await;
     let owner = |args: &[&str]| {
@@ -215,7 +215,7 @@ async fn a_plan_with_an_unknown_action_is_left_alone(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn nobody_is_asked_about_a_plan_that_can_change_nothing(db: TestDatabase) {
     let plan = plan_hold(&db).await;
     db.execute("DELETE FROM wh_dead_letters").await;

@@ -17,7 +17,7 @@ query = 'SELECT 1 AS key WHERE false'
 
 /// A service with dead letters in each state, and with messages in and outside the backlog.
 async fn troubled_service() -> TestDatabase {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let instance = db.insert(Row::live_instance()).await;
 
     // The service retries a throttled message, but not an unreadable one.

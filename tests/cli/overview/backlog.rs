@@ -64,7 +64,7 @@ async fn the_backlog_explains_delays_by_the_back_off_rule(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_backlog_keeps_parked_rows_apart(db: TestDatabase) {
     let empty = || {
         Whizbang::new(&db)
@@ -76,7 +76,7 @@ async fn the_backlog_keeps_parked_rows_apart(db: TestDatabase) {
 
     db.insert(Row::inbox().failed("boom").attempts(3).parked())
         .await;
-    if db.era() != Era::B {
+    if db.era() != Era::V0_962 {
         db.insert(
             Row::outbox()
                 .scheduled_in("1h")
@@ -91,7 +91,7 @@ async fn the_backlog_keeps_parked_rows_apart(db: TestDatabase) {
     assert_eq!(backlog["scheduled"], 0);
     assert_eq!(backlog["latest"], Value::Null);
     assert_eq!(backlog["parked"], 1);
-    assert_eq!(backlog["coalescing"], i32::from(db.era() != Era::B));
+    assert_eq!(backlog["coalescing"], i32::from(db.era() != Era::V0_962));
     assert_eq!(backlog["spread"], json!([]));
     assert_eq!(backlog["delays"], json!([]));
 }

@@ -10,7 +10,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: TestDatabase) {
     let row = |stream: Uuid, age: &str| Row::outbox().stream(stream).at(age);
     let blocked = Uuid::now_v7();
@@ -28,7 +28,7 @@ async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: T
     db.insert(row(parked_last, "-1h").parked()).await;
 
     // Era B has no coalesce groups.
-    if db.era() != Era::B {
+    if db.era() != Era::V0_962 {
         db.insert(
             row(coalescing, "-3h")
                 .scheduled_in("1h")
@@ -41,7 +41,7 @@ async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: T
     let overview = first_json_record(&db, "overview");
 
     // A row that waits to be coalesced blocks its stream only in era C (facts §6.16).
-    let expected = if db.era() == Era::C { 4 } else { 3 };
+    let expected = if db.era() == Era::V0_1024 { 4 } else { 3 };
     assert_eq!(overview["blocked_streams"], expected);
     assert_eq!(
         nested_row(&overview, "tables", "table", "outbox")["blocked"],

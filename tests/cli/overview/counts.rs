@@ -37,7 +37,7 @@ async fn insert_row_in_each_state(db: &TestDatabase, table: WorkTable) {
         db.insert(row).await;
     }
 
-    if table == WorkTable::Outbox && db.era() != Era::B {
+    if table == WorkTable::Outbox && db.era() != Era::V0_962 {
         db.insert(
             table
                 .row()
@@ -48,7 +48,7 @@ async fn insert_row_in_each_state(db: &TestDatabase, table: WorkTable) {
     }
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn each_table_is_counted_by_the_state_of_its_rows(db: TestDatabase) {
     for table in WorkTable::ALL {
         insert_row_in_each_state(&db, table).await;
@@ -71,7 +71,7 @@ async fn each_table_is_counted_by_the_state_of_its_rows(db: TestDatabase) {
         }
 
         let coalescing = match name {
-            "outbox" => json!(i32::from(db.era() != Era::B)),
+            "outbox" => json!(i32::from(db.era() != Era::V0_962)),
             _ => Value::Null,
         };
         assert_eq!(counts["coalescing"], coalescing, "{name}");
@@ -184,7 +184,7 @@ async fn a_service_without_dead_letters_has_an_overview(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn several_services_have_a_record_each(db: TestDatabase) {
     db.execute(
         "CREATE SCHEMA billing_svc;

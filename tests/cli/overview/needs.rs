@@ -116,7 +116,7 @@ async fn overview_watch_metrics_and_check_agree(db: TestDatabase) {
 
 #[suite::test(each_era)]
 async fn automatic_recoveries_need_no_operator(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::S]);
+    let mut screens = Screens::changing_in(&[Era::V0_4521]);
     db.insert(Row::live_instance()).await;
 
     // The service retries a throttled message.
@@ -180,7 +180,7 @@ fn without_a_database_it_explains_setup_and_offers_the_demo() {
 #[suite::test]
 async fn an_abandoned_operation_is_flagged_for_resuming() {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let id = Uuid::now_v7();
     let insert_operation = |id: Uuid, ago: &str| {
         format!(
@@ -224,7 +224,7 @@ async fn an_abandoned_operation_is_flagged_for_resuming() {
 #[suite::test]
 async fn a_starving_inbox_is_urgent_and_check_agrees() {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(Row::live_instance()).await;
 
     let hog = db

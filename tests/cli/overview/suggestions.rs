@@ -192,7 +192,7 @@ fn the_overview_and_a_preview_fit_a_small_terminal() {
 
 #[suite::test]
 async fn scheduled_runs_do_not_bury_what_people_did() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let run = |line: &str| {
         Whizbang::new(&db)
             .args(line.split(' '))

@@ -53,7 +53,7 @@ async fn a_refund_that_is_owed_stays_red_until_it_is_acknowledged() {
     run_with_sagas(&db, "overview").assert_stdout_contains("Nothing is urgent");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_critical_check_is_named_although_nothing_needs_a_decision(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     for _ in 0..101 {
@@ -130,7 +130,7 @@ async fn other_screens_suggest_a_replay_only_if_dlq_show_does() {
     assert_no_replay();
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_migration_that_waits_for_a_backup_is_reported(db: TestDatabase) {
     let mut backup = db.connect().await;
     let read = "SET application_name = 'pg_dump'; BEGIN; LOCK wh_outbox IN ACCESS SHARE MODE";
@@ -176,10 +176,10 @@ async fn a_refused_retry_links_to_the_park(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn advice_against_a_replay_names_no_override(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
-    let letter = DeadLetter::outbox_in_era_e().needs_decision();
+    let letter = DeadLetter::outbox_since_0_2624().needs_decision();
     let id = db
         .insert(letter.error("JsonException: order SO-77 is unreadable"))
         .await;

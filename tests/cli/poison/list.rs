@@ -144,7 +144,9 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
         let unreadable = db.insert(row(30)).await;
         let good = db.insert(row(20)).await;
         let state = match (db.era(), table) {
-            (Era::D | Era::E | Era::S | Era::EPlus, WorkTable::Inbox) => "wh_inbox_state",
+            (Era::V0_2603 | Era::V0_2624 | Era::V0_4521 | Era::StandAlone, WorkTable::Inbox) => {
+                "wh_inbox_state"
+            }
             _ => table.name(),
         };
         let key = table.key_column();
@@ -238,7 +240,7 @@ async fn projections_are_judged_by_failures_where_they_are_counted(db: TestDatab
     let leased_often = db
         .insert(Row::perspective_event().attempts(30).failures(2))
         .await;
-    let counted = db.era() >= Era::D;
+    let counted = db.era() >= Era::V0_2603;
 
     let expected = if counted {
         vec![]
@@ -312,7 +314,7 @@ async fn a_row_that_no_claim_finishes_never_dies(db: TestDatabase) {
             .attempts(12)
             .failed("boom");
 
-        if db.era() >= Era::D {
+        if db.era() >= Era::V0_2603 {
             item.failures(12)
         } else {
             item

@@ -10,7 +10,7 @@ use crate::support::screens::Screens;
 
 #[suite::test(quick)]
 async fn failing_messages_are_listed_counted_and_scheduled() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let mut screens = Screens::new();
     let mut show = |line: &str| {
         let program = Whizbang::new(&db).args(line.split(' '));

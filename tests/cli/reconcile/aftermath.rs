@@ -20,7 +20,7 @@ pub(super) async fn pass_days(db: &TestDatabase, days: u32) {
     .await;
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_late_step_or_a_second_refund_is_a_critical_finding(db: TestDatabase) {
     let mut screens = Screens::new();
     let [shipped_late, refunded_twice, shipped_before, too_old] = insert_sagas(&db).await;
@@ -61,10 +61,10 @@ async fn a_late_step_or_a_second_refund_is_a_critical_finding(db: TestDatabase) 
     assert_eq!(find(&config).await, [shipped_late]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_filter_never_runs_a_message_that_a_compensation_has_held(db: TestDatabase) {
     let [completed, refunded] = insert_sagas(&db).await;
-    let letter = |saga| DeadLetter::outbox_in_era_e().stream(saga);
+    let letter = |saga| DeadLetter::outbox_since_0_2624().stream(saga);
     let receipt = db.insert(letter(completed)).await;
     let shipment = db.insert(letter(refunded)).await;
     db.execute(&format!(

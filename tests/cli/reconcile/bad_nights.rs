@@ -29,7 +29,7 @@ async fn count_refunds(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM refunds").await
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn no_saga_is_quiet_while_the_service_is_down(db: TestDatabase) {
     insert_sagas::<1>(&db).await;
     let config = quiet_config();
@@ -53,7 +53,7 @@ async fn no_saga_is_quiet_while_the_service_is_down(db: TestDatabase) {
     assert_eq!(count_refunds(&db).await, 1);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_restart_delays_a_refund_by_at_most_one_run(db: TestDatabase) {
     insert_sagas::<1>(&db).await;
     let config = quiet_config();
@@ -69,7 +69,7 @@ async fn a_restart_delays_a_refund_by_at_most_one_run(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_restart_of_the_database_since_the_last_look_delays_a_refund(db: TestDatabase) {
     insert_sagas::<1>(&db).await;
     let config = quiet_config().replace("\"1h\"", "\"1000d\"");
@@ -88,7 +88,7 @@ async fn a_restart_of_the_database_since_the_last_look_delays_a_refund(db: TestD
     }
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn an_interrupted_repair_waits_for_the_service_too(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     let saga = saga.to_string();
@@ -102,7 +102,7 @@ async fn an_interrupted_repair_waits_for_the_service_too(db: TestDatabase) {
     assert!((by_hand.stdout + &by_hand.stderr).contains("waiting for the service"));
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn an_approved_plan_of_the_job_waits_for_the_service_too(db: TestDatabase) {
     insert_sagas::<1>(&db).await;
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('any', 0)")
@@ -121,7 +121,7 @@ async fn an_approved_plan_of_the_job_waits_for_the_service_too(db: TestDatabase)
     assert_eq!(count_refunds(&db).await, 0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn nothing_is_paid_if_the_service_stops_during_the_prompt(db: TestDatabase) {
     insert_sagas::<1>(&db).await;
     let program = Whizbang::new(&db).config(&prompt_config());
@@ -136,7 +136,7 @@ async fn nothing_is_paid_if_the_service_stops_during_the_prompt(db: TestDatabase
     assert_eq!(count_refunds(&db).await, 0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn nothing_is_paid_without_a_terminal_or_yes(db: TestDatabase) {
     insert_sagas::<1>(&db).await;
     let piped = Whizbang::new(&db).config(&prompt_config());
@@ -165,19 +165,19 @@ async fn check_jobs_after_failed_calls<const N: usize>(db: &TestDatabase, status
     Whizbang::new(db).args(["check", "jobs"]).run()
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn a_run_that_made_its_calls_has_worked(db: TestDatabase) {
     let check = check_jobs_after_failed_calls::<1>(&db, 1).await;
     check.expect_status(0);
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn a_run_that_stopped_after_two_failed_calls_has_not_worked(db: TestDatabase) {
     let check = check_jobs_after_failed_calls::<3>(&db, 0).await;
     check.assert_stdout_contains("has not succeeded for 2d");
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn a_failed_call_is_named_before_larger_sagas(db: TestDatabase) {
     let mut team = Team::new(&db);
     let [shipped @ .., failing] = insert_sagas::<6>(&db).await;

@@ -28,7 +28,7 @@ pub(super) fn silent_for(sagas: &[Uuid]) -> String {
     )
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn only_a_rule_of_the_team_or_a_person_makes_a_rejection_final(db: TestDatabase) {
     let mut screens = Screens::new();
     let [no_route, ruled, presumed, accepted] = insert_sagas(&db).await;
@@ -61,7 +61,7 @@ async fn only_a_rule_of_the_team_or_a_person_makes_a_rejection_final(db: TestDat
     assert_eq!(run_job(&db, &config).await, [ruled, presumed, accepted]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_job_does_not_pay_because_the_service_has_given_up(db: TestDatabase) {
     let [timed_out, declined, discarded] = insert_sagas(&db).await;
     let letter = undecided(timed_out).error("TimeoutException: no answer");
@@ -141,7 +141,7 @@ async fn insert_message(db: &TestDatabase, saga: Uuid, start: Start) -> Uuid {
     id
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_planned_refund_is_refused_once_someone_has_let_a_message_run(db: TestDatabase) {
     let sagas = insert_sagas::<{ CHANGES.len() }>(&db).await;
     db.execute(
@@ -167,7 +167,7 @@ async fn a_planned_refund_is_refused_once_someone_has_let_a_message_run(db: Test
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_few_silent_sagas_are_no_outage(db: TestDatabase) {
     let [silent, also_silent, due] = insert_sagas(&db).await;
 
@@ -185,7 +185,7 @@ async fn a_few_silent_sagas_are_no_outage(db: TestDatabase) {
     assert_eq!(run_job(&db, &config).await, [due]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn paid_sagas_are_repaired_first(db: TestDatabase) {
     let [_, _, paid] = insert_sagas(&db).await;
     db.execute(&format!("DELETE FROM captures WHERE checkout <> '{paid}'"))
@@ -198,7 +198,7 @@ async fn paid_sagas_are_repaired_first(db: TestDatabase) {
     assert_eq!(rows(&job)[0]["result"], "done");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_screens_say_what_the_last_probes_have_shown(db: TestDatabase) {
     let mut screens = Screens::new();
     let [paid, unpaid, shipped, moved_on, distant, soon] = insert_sagas(&db).await;
@@ -235,7 +235,7 @@ async fn the_screens_say_what_the_last_probes_have_shown(db: TestDatabase) {
     screens.add(&saga_with(&db, &config, &["show", &paid.to_string()]));
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn unpaid_sagas_do_not_hide_a_paid_one_beyond_the_limit(db: TestDatabase) {
     let [_, _, paid] = insert_sagas(&db).await;
     db.execute(&format!("DELETE FROM captures WHERE checkout <> '{paid}'"))
@@ -251,7 +251,7 @@ async fn unpaid_sagas_do_not_hide_a_paid_one_beyond_the_limit(db: TestDatabase) 
     );
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_original_of_an_edited_message_is_no_reason_for_a_refund(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     let letter = db.insert(undecided(saga)).await;
@@ -266,7 +266,7 @@ async fn the_original_of_an_edited_message_is_no_reason_for_a_refund(db: TestDat
     assert_eq!(stuck[0]["needs"], "decision");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn sagas_that_need_a_person_do_not_fill_the_limit_of_every_run(db: TestDatabase) {
     let [first, second, due] = insert_sagas(&db).await;
     for saga in [first, second] {
@@ -280,7 +280,7 @@ async fn sagas_that_need_a_person_do_not_fill_the_limit_of_every_run(db: TestDat
     assert_eq!(db.scalar::<Uuid>("SELECT checkout FROM refunds").await, due);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn many_silent_sagas_stop_only_one_run(db: TestDatabase) {
     let [silent @ .., due] = insert_sagas::<7>(&db).await;
     let config = silent_for(&silent);
@@ -290,7 +290,7 @@ async fn many_silent_sagas_stop_only_one_run(db: TestDatabase) {
     assert_eq!(run_job(&db, &config).await, [due]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn silence_about_refunded_sagas_is_no_outage(db: TestDatabase) {
     let sagas = insert_sagas::<2>(&db).await;
     assert_eq!(run_job(&db, &prompt_config()).await, sagas);
@@ -302,7 +302,7 @@ async fn silence_about_refunded_sagas_is_no_outage(db: TestDatabase) {
     assert_eq!(rows(&job).len(), 2);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_totals_of_many_stuck_sagas_stay_in_view(db: TestDatabase) {
     let [first, ..] = insert_sagas::<20>(&db).await;
     db.insert(undecided(first).error("TimeoutException: no answer"))

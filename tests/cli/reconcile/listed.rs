@@ -28,7 +28,7 @@ async fn count_refunds(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM refunds").await
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_saga_in_an_unlisted_state_is_left_to_a_person(db: TestDatabase) {
     let mut team = Team::new(&db);
     insert_sagas::<1>(&db).await;
@@ -48,7 +48,7 @@ async fn a_saga_in_an_unlisted_state_is_left_to_a_person(db: TestDatabase) {
     assert!(text.contains("the state FULFILLED"), "{text}");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn orders_in_a_renamed_state_neither_delay_a_refund_nor_count_if_unpaid(db: TestDatabase) {
     let mut team = Team::new(&db);
     insert_sagas::<0>(&db).await;
@@ -66,7 +66,7 @@ async fn orders_in_a_renamed_state_neither_delay_a_refund_nor_count_if_unpaid(db
     assert_eq!(count_refunds(&db).await, 1);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn each_failed_compensation_is_posted_even_if_the_count_stays(db: TestDatabase) {
     let mut team = Team::new(&db);
     let check = ["check", "compensation-failed"];
@@ -81,7 +81,7 @@ async fn each_failed_compensation_is_posted_even_if_the_count_stays(db: TestData
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_offered_rule_does_not_refund_a_timeout_of_the_same_form(db: TestDatabase) {
     let [declined, timed_out] = insert_sagas(&db).await;
     let answer = |text| format!(r#"BankException: It answered {{"failureText":"{text}"}}"#);
@@ -97,7 +97,7 @@ async fn the_offered_rule_does_not_refund_a_timeout_of_the_same_form(db: TestDat
     assert_eq!(run_job(&db, &config).await, [declined]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_offered_rule_is_about_one_type_and_one_reason(db: TestDatabase) {
     let [wrapped, plain, other_type, unknown, refused, later] = insert_sagas(&db).await;
     let fail = async |saga, name: &str, error: &str| {
@@ -130,7 +130,7 @@ async fn an_offered_rule_is_about_one_type_and_one_reason(db: TestDatabase) {
     assert_eq!(rows(&report)[0]["cause"], "unknown");
 }
 
-#[suite::test(any_era(C, EPlus))]
+#[suite::test(any_era(V0_1024, StandAlone))]
 async fn a_message_that_was_discarded_with_any_note_never_ran(db: TestDatabase) {
     let [discarded, requeued] = insert_sagas(&db).await;
     let closed = |saga| {
@@ -148,7 +148,7 @@ async fn a_message_that_was_discarded_with_any_note_never_ran(db: TestDatabase) 
     assert_eq!(rows(&show)[0]["never_ran"], true);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_post_has_the_refunds_and_the_largest_paid_sagas(db: TestDatabase) {
     let mut team = Team::new(&db);
     let sagas: [Uuid; 9] = insert_sagas(&db).await;
@@ -183,7 +183,7 @@ async fn the_post_has_the_refunds_and_the_largest_paid_sagas(db: TestDatabase) {
     assert!(last.unwrap().ends_with(&cart.to_string()), "{last:?}");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_refund_that_was_paid_is_posted_although_another_step_remains(db: TestDatabase) {
     let mut team = Team::new(&db);
     let [saga] = insert_sagas(&db).await;
@@ -201,7 +201,7 @@ async fn a_refund_that_was_paid_is_posted_although_another_step_remains(db: Test
     assert!(details(&problems[0])[0].contains("No money"));
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_night_of_refunds_needs_no_all_clear(db: TestDatabase) {
     let mut team = Team::new(&db);
     insert_sagas::<2>(&db).await;
@@ -214,7 +214,7 @@ async fn a_night_of_refunds_needs_no_all_clear(db: TestDatabase) {
     assert!(team.posts.is_empty());
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn two_failed_calls_in_a_row_leave_the_rest_for_the_next_run(db: TestDatabase) {
     let mut team = Team::new(&db);
     insert_sagas::<5>(&db).await;
@@ -232,7 +232,7 @@ async fn two_failed_calls_in_a_row_leave_the_rest_for_the_next_run(db: TestDatab
     assert_eq!(count_refunds(&db).await, 3);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn failed_calls_that_alternate_with_good_ones_stop_nothing(db: TestDatabase) {
     let [first, _, third, _] = insert_sagas(&db).await;
     db.execute(&format!(
@@ -253,7 +253,7 @@ fn with_refunds_that_never_arrive() -> String {
         .replace("settle = \"1ms\"", "settle = \"5m\"")
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_refund_that_is_not_confirmed_is_posted_as_requested(db: TestDatabase) {
     let mut team = Team::new(&db);
     insert_sagas::<2>(&db).await;
@@ -267,7 +267,7 @@ async fn a_refund_that_is_not_confirmed_is_posted_as_requested(db: TestDatabase)
     );
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_second_job_notices_a_refund_that_never_arrives(db: TestDatabase) {
     insert_sagas::<2>(&db).await;
     let config = with_refunds_that_never_arrive();
@@ -297,7 +297,7 @@ async fn the_second_job_notices_a_refund_that_never_arrives(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(attempts).await, 1);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_repair_that_holds_a_message_sends_no_cron_mail(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     db.insert(undecided(saga).error("PaymentException: card declined"))
@@ -312,7 +312,7 @@ async fn a_repair_that_holds_a_message_sends_no_cron_mail(db: TestDatabase) {
     assert_eq!(output.stdout + &output.stderr, "");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_plan_waits_for_approval_only_until_its_saga_moves_on(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     db.execute(
@@ -329,7 +329,7 @@ async fn a_plan_waits_for_approval_only_until_its_saga_moves_on(db: TestDatabase
     run(&db, &config, "check pending-approvals").expect_status(0);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_runbook_shows_the_warnings_of_its_steps_unless_it_is_quiet(db: TestDatabase) {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("night.toml");
@@ -352,7 +352,7 @@ async fn a_runbook_shows_the_warnings_of_its_steps_unless_it_is_quiet(db: TestDa
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_healing_job_leaves_old_messages_to_a_person(db: TestDatabase) {
     for age in ["-3d", "-95d"] {
         let letter = undecided(Uuid::nil()).error("TimeoutException: no answer");
@@ -365,7 +365,7 @@ async fn the_healing_job_leaves_old_messages_to_a_person(db: TestDatabase) {
     assert_eq!(rows(&program.run())[0]["summary"]["matched"], 1);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_paid_order_in_an_unlisted_state_is_news_after_a_cart(db: TestDatabase) {
     let mut team = Team::new(&db);
     insert_sagas::<0>(&db).await;
@@ -378,7 +378,7 @@ async fn a_paid_order_in_an_unlisted_state_is_news_after_a_cart(db: TestDatabase
     assert_eq!(team.run_job("a paid order", &prompt_config(), JOB).len(), 1);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_failed_call_is_one_problem_whose_post_quotes_nothing(db: TestDatabase) {
     let mut team = Team::new(&db);
     insert_sagas::<1>(&db).await;
@@ -395,7 +395,7 @@ async fn a_failed_call_is_one_problem_whose_post_quotes_nothing(db: TestDatabase
     assert_eq!(team.run("check", &config, &check).len(), 1);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn an_order_that_keeps_polling_is_reported_but_not_refunded(db: TestDatabase) {
     insert_sagas::<1>(&db).await;
     db.execute(
@@ -408,7 +408,7 @@ async fn an_order_that_keeps_polling_is_reported_but_not_refunded(db: TestDataba
     assert!(run_job(&db, &prompt_config()).await.is_empty());
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_polling_order_is_news_beside_other_stuck_sagas(db: TestDatabase) {
     let mut team = Team::new(&db);
     let [polling, ..] = insert_sagas::<3>(&db).await;

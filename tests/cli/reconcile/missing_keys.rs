@@ -23,7 +23,7 @@ async fn assert_refunds_nothing_without(db: &TestDatabase, config: &str, key: &s
     check.run().assert_stdout_contains(key);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_quiet_period_is_an_hour(db: TestDatabase) {
     let sagas = insert_sagas::<1>(&db).await;
     let config = quiet_config().replace("quiet_period = \"1h\"", "");
@@ -33,7 +33,7 @@ async fn the_quiet_period_is_an_hour(db: TestDatabase) {
     assert_eq!(run_job(&db, &config).await, sagas);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn without_running_only_a_person_repairs(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     let config = prompt_config().replace("running =", "# running =");
@@ -45,7 +45,7 @@ async fn without_running_only_a_person_repairs(db: TestDatabase) {
     program.run().expect_status(0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_finished_step_without_a_sum_may_be_a_shipment(db: TestDatabase) {
     let [shipped] = insert_sagas(&db).await;
     ship(&db, shipped).await;
@@ -59,7 +59,7 @@ async fn a_finished_step_without_a_sum_may_be_a_shipment(db: TestDatabase) {
     assert_eq!(run_job(&db, &config).await, [shipped]);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_signature_alone_confirms_no_rejection(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     let letter = db.insert(undecided(saga).error(DECLINED)).await;
@@ -76,7 +76,7 @@ async fn a_signature_alone_confirms_no_rejection(db: TestDatabase) {
     assert!(!check.run().stdout.contains("`error_contains`"));
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn no_refund_follows_a_released_message_without_again(db: TestDatabase) {
     let [recent, earlier] = insert_sagas(&db).await;
     for (saga, age) in [(recent, "5 minutes"), (earlier, "61 minutes")] {

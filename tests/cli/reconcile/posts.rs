@@ -76,7 +76,7 @@ fn list_lines(lines: &Value) -> String {
     String::from_iter(lines.map(|line| format!("{}\n", line.as_str().unwrap())))
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_look_is_no_news_but_each_shipment_after_a_refund_is(db: TestDatabase) {
     let mut team = Team::new(&db);
     let [first, second, _] = insert_sagas(&db).await;
@@ -101,7 +101,7 @@ async fn a_look_is_no_news_but_each_shipment_after_a_refund_is(db: TestDatabase)
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_job_says_why_it_failed_and_what_is_left(db: TestDatabase) {
     let mut team = Team::new(&db);
     let sagas @ [silent, _, _, _] = insert_sagas(&db).await;
@@ -130,7 +130,7 @@ async fn a_job_says_why_it_failed_and_what_is_left(db: TestDatabase) {
     assert!(!problems[0].to_string().contains("invalid input"));
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_expired_approval_is_reported_only_if_its_plan_can_still_run(db: TestDatabase) {
     let mut screens = Screens::new();
     let [shipped, completed, held, _] = insert_sagas(&db).await;
@@ -169,7 +169,7 @@ async fn an_expired_approval_is_reported_only_if_its_plan_can_still_run(db: Test
 const ONE_REPAIR: &str = "name = 'repair'\nallow = [3]\n\
                           run = ['reconcile', 'checkout', '--apply', '--max-repairs', '1']";
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_customer_who_has_to_wait_is_news_but_a_cart_is_not(db: TestDatabase) {
     let mut team = Team::new(&db);
     insert_sagas::<2>(&db).await;
@@ -189,7 +189,7 @@ async fn a_customer_who_has_to_wait_is_news_but_a_cart_is_not(db: TestDatabase) 
     assert_eq!(team.posts[0]["event"], "report");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_failed_refund_is_not_resolved_by_the_next_run(db: TestDatabase) {
     let mut team = Team::new(&db);
     let [saga] = insert_sagas(&db).await;
@@ -205,7 +205,7 @@ async fn a_failed_refund_is_not_resolved_by_the_next_run(db: TestDatabase) {
     show.assert_stdout_contains("provider_refuses");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_overcharge_is_posted_once_and_shown_as_the_reason(db: TestDatabase) {
     let mut team = Team::new(&db);
     insert_sagas::<1>(&db).await;
@@ -220,7 +220,7 @@ async fn an_overcharge_is_posted_once_and_shown_as_the_reason(db: TestDatabase) 
     saga_with(&db, &config, &["stuck"]).assert_stdout_contains("was captured");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_refunded_saga_is_watched_until_its_probe_has_answered(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     change(&db, &format!("saga compensate {saga}")).expect_status(0);
@@ -240,7 +240,7 @@ async fn a_refunded_saga_is_watched_until_its_probe_has_answered(db: TestDatabas
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_job_posts_what_the_look_has_found_beyond_its_limit(db: TestDatabase) {
     let mut team = Team::new(&db);
     let [overcharged, _] = insert_sagas(&db).await;

@@ -76,7 +76,7 @@ pub(super) async fn approve_compensation(
 
 /// A dead letter that the service won't retry.
 pub(super) fn undecided(saga: Uuid) -> Row {
-    DeadLetter::outbox_in_era_e()
+    DeadLetter::outbox_since_0_2624()
         .stream(saga)
         .column("recovery_status", 2)
 }
@@ -196,7 +196,7 @@ async fn a_published_message_protects_its_saga_for_the_quiet_period(db: TestData
     assert_eq!(run_job(&db, &config).await.len(), 5);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_message_counts_in_whichever_way_it_names_the_saga(db: TestDatabase) {
     let [with_row, with_letter, in_own_stream, lost] = insert_sagas(&db).await;
     db.insert(undecided(in_own_stream)).await;
@@ -208,7 +208,7 @@ async fn a_message_counts_in_whichever_way_it_names_the_saga(db: TestDatabase) {
     db.insert(naming(Row::outbox(), json!({"CheckoutId": with_row})))
         .await;
     db.insert(naming(
-        DeadLetter::outbox_in_era_e(),
+        DeadLetter::outbox_since_0_2624(),
         json!({"checkoutId": another_spelling}),
     ))
     .await;
@@ -234,7 +234,7 @@ async fn a_message_counts_in_whichever_way_it_names_the_saga(db: TestDatabase) {
     checked.run().assert_stdout_contains("compensates none");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_approved_plan_is_checked_again_before_it_pays(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     let config = quiet_config();
@@ -270,7 +270,7 @@ async fn an_approved_plan_is_checked_again_before_it_pays(db: TestDatabase) {
     assert_eq!(run_job(&db, &config).await, [saga]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_persons_plan_is_refused_after_a_replay(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     let letter = db.insert(undecided(saga)).await;
@@ -290,7 +290,7 @@ async fn a_persons_plan_is_refused_after_a_replay(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_refused_repair_does_not_use_up_the_limit(db: TestDatabase) {
     let [refused, first, _] = insert_sagas(&db).await;
     let shared = Uuid::now_v7();
@@ -311,7 +311,7 @@ async fn a_refused_repair_does_not_use_up_the_limit(db: TestDatabase) {
     assert_eq!(db.scalar::<Vec<Uuid>>(refunded).await, [first]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_interrupted_repair_resumes_although_it_holds_a_message(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     kill_while_holding_messages(&db, &saga.to_string(), &[]).await;
@@ -320,7 +320,7 @@ async fn an_interrupted_repair_resumes_although_it_holds_a_message(db: TestDatab
     assert_eq!(run_job(&db, &quiet_config()).await, [saga]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_person_need_not_wait_and_is_not_asked_in_vain(db: TestDatabase) {
     let mut screens = Screens::new();
     let [lost, disturbed, waiting] = insert_sagas(&db).await;
@@ -378,7 +378,7 @@ async fn a_person_need_not_wait_and_is_not_asked_in_vain(db: TestDatabase) {
         .assert_stderr_contains("stay unchanged");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_shipment_an_excess_and_the_services_own_refund_are_left_to_a_person(db: TestDatabase) {
     let mut screens = Screens::new();
     let [shipped, overpaid, compensating] = insert_sagas(&db).await;

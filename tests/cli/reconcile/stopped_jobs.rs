@@ -34,7 +34,7 @@ fn posted_notes(webhook: &Webhook) -> String {
     Value::from_iter(posts.map(|post| post["notes"].clone())).to_string()
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_job_that_is_stopped_during_a_refund_posts_it(db: TestDatabase) {
     insert_sagas::<2>(&db).await;
     let dir = tempfile::tempdir().unwrap();
@@ -52,7 +52,7 @@ async fn a_job_that_is_stopped_during_a_refund_posts_it(db: TestDatabase) {
     assert!(posted_notes(&webhook).contains("Requested refunds of up to"));
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_job_that_times_out_between_two_refunds_posts_the_first(db: TestDatabase) {
     let [_, second] = insert_sagas(&db).await;
     let webhook = Webhook::start();
@@ -71,7 +71,7 @@ async fn a_job_that_times_out_between_two_refunds_posts_the_first(db: TestDataba
     assert!(posted_notes(&webhook).contains("Refunded 12.50 EUR for 1 checkout saga"));
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_step_that_is_killed_during_a_refund_is_posted_with_its_saga(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     let dir = tempfile::tempdir().unwrap();
@@ -84,7 +84,7 @@ async fn a_step_that_is_killed_during_a_refund_is_posted_with_its_saga(db: TestD
     assert!(posted_notes(&webhook).contains(&format!("12.50 EUR for the checkout saga {saga}")));
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_job_whose_output_is_lost_posts_its_refunds(db: TestDatabase) {
     insert_sagas::<1>(&db).await;
     let webhook = Webhook::start();
@@ -95,7 +95,7 @@ async fn a_job_whose_output_is_lost_posts_its_refunds(db: TestDatabase) {
     assert!(posted_notes(&webhook).contains("Refunded 12.50 EUR"));
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_job_that_loses_its_lock_says_so_and_posts_its_refund(db: TestDatabase) {
     insert_sagas::<1>(&db).await;
     let dir = tempfile::tempdir().unwrap();
@@ -126,7 +126,7 @@ async fn a_job_that_loses_its_lock_says_so_and_posts_its_refund(db: TestDatabase
     assert!(posted_notes(&webhook).contains("12.50 EUR"));
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_handover_tells_a_call_from_a_skipped_attempt(db: TestDatabase) {
     let [saga] = insert_sagas(&db).await;
     let dir = tempfile::tempdir().unwrap();
@@ -154,7 +154,7 @@ async fn the_handover_tells_a_call_from_a_skipped_attempt(db: TestDatabase) {
     assert_eq!(report.matches("attempt skipped").count(), 1, "{report}");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_handover_names_refunds_give_ups_and_waiting_sagas(db: TestDatabase) {
     let [refunded, waiting] = insert_sagas(&db).await;
     let letter = db.insert(undecided(waiting)).await;

@@ -24,7 +24,7 @@ async fn an_export_is_imported_with_every_character_unchanged() {
     );
 
     for file in ["export.ndjson", "export.csv"] {
-        let db = TestDatabase::new(Era::EPlus).await;
+        let db = TestDatabase::new(Era::StandAlone).await;
         Whizbang::new(&db)
             .args(["dlq", "import", release.path(file).to_str().unwrap()])
             .args(["--reason", "a later version", "--yes"])

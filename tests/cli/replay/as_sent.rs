@@ -25,7 +25,7 @@ async fn store_sibling(db: &TestDatabase, kind: MessageKind) {
         .await;
 }
 
-#[suite::test(any_era(B, C, D))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn columns_that_the_service_made_up_are_not_restored(db: TestDatabase) {
     let [sent] = Message::events();
     let [received] = Message::events();
@@ -59,7 +59,7 @@ async fn columns_that_the_service_made_up_are_not_restored(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn made_up_columns_in_a_dead_letter_are_ignored(db: TestDatabase) {
     let [message] = Message::events();
     message.send(&db).await;
@@ -85,7 +85,7 @@ async fn made_up_columns_in_a_dead_letter_are_ignored(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(C, D, EPlus))]
+#[suite::test(any_era(V0_1024, V0_2603, StandAlone))]
 async fn an_import_is_shown_and_counted_in_its_stream(db: TestDatabase) {
     let [stored, imported] = Message::events();
     db.insert(stored.stored_event()).await;
@@ -110,7 +110,7 @@ async fn an_import_is_shown_and_counted_in_its_stream(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: TestDatabase) {
     let [message] = Message::events();
     let import = message.import(&db, BrokerImport::default()).await;
@@ -145,7 +145,7 @@ async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: 
     assert_ne!(report["data"][1]["result"], "skipped", "{report}");
 }
 
-#[suite::test(quick, each_era(C, D, EPlus))]
+#[suite::test(quick, each_era(V0_1024, V0_2603, StandAlone))]
 async fn an_import_from_a_broker_gets_its_stream_and_its_type(db: TestDatabase) {
     store_sibling(&db, MessageKind::Event).await;
     let [message] = Message::events();
@@ -175,7 +175,7 @@ async fn an_import_from_a_broker_gets_its_stream_and_its_type(db: TestDatabase) 
     );
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn the_service_is_told_the_stream_of_an_import(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = Message::events();
@@ -201,7 +201,7 @@ async fn the_service_is_told_the_stream_of_an_import(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(C, D, EPlus))]
+#[suite::test(any_era(V0_1024, V0_2603, StandAlone))]
 async fn an_import_is_listed_under_the_type_of_its_message(db: TestDatabase) {
     let [message] = Message::events();
     let letter = message.import(&db, OLD_RABBITMQ_IMPORT).await.to_string();
@@ -249,7 +249,7 @@ async fn an_unstored_event_gets_the_flags_of_its_type_or_needs_a_flag(db: TestDa
     // Only an event is refused for mixing ephemeral and permanent events in a stream.
     db.execute("UPDATE wh_dead_letters SET failure_reason = 22")
         .await;
-    if db.era() < Era::E {
+    if db.era() < Era::V0_2624 {
         db.execute("UPDATE wh_dead_letters SET failure_reason = 5")
             .await;
         db.execute(&format!(

@@ -39,7 +39,7 @@ async fn recover(db: &TestDatabase, id: Uuid) {
 async fn assert_same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uuid) {
     let ours = fetch_dead_letter(db, id).await;
     let theirs = fetch_dead_letter(other, id).await;
-    if db.era() >= Era::E {
+    if db.era() >= Era::V0_2624 {
         // We filled in our dead letter so that the service's function could use it.
         let mut differing = differing_columns(&ours, &theirs);
         differing.retain(|name| name != "envelope");
@@ -64,20 +64,24 @@ async fn assert_same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uu
 /// The columns expected to differ, besides the time: those that the service's recovery loses before
 /// era E.
 fn expected_differences<'a>(db: &TestDatabase, lost: &[&'a str]) -> Vec<&'a str> {
-    let lost = if db.era() >= Era::E { &[][..] } else { lost };
+    let lost = if db.era() >= Era::V0_2624 {
+        &[][..]
+    } else {
+        lost
+    };
     [&["created_at"], lost].concat()
 }
 
 /// The newest service doesn't read the hops of an old dead letter (facts §17.3).
 fn outbox_differences(db: &TestDatabase) -> Vec<&'static str> {
     let mut columns = expected_differences(db, &["envelope_type", "partition_number", "scope"]);
-    if db.era() >= Era::S {
+    if db.era() >= Era::V0_4521 {
         columns.extend(["priority", "scope"]);
     }
     columns
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     // Avoid the first partition, which a recovered row gets anyway.
     let message = Uuid::now_v7();
@@ -120,7 +124,7 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
 }
 
 // From era E on, only the service requeues inbox messages.
-#[suite::test(quick, each_era(B, C, D))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603))]
 async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
     let message = Uuid::now_v7();
     let (other, id) = insert_in_two_databases(&db, DeadLetter::inbox().source(message)).await;
@@ -149,7 +153,7 @@ async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
     assert_same_dead_letter(&db, &other, id).await;
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
     let item = Uuid::now_v7();
     let stream = Uuid::now_v7();
@@ -179,7 +183,7 @@ async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
 }
 
 /// The recovery of era B can't handle broker messages, so there is nothing to compare with.
-#[suite::test(era(B))]
+#[suite::test(era(V0_962))]
 async fn a_broker_message_gets_its_handler_in_era_b(db: TestDatabase) {
     let message = Uuid::now_v7();
     let (_, id) = insert_in_two_databases(&db, DeadLetter::broker().source(message)).await;
@@ -191,7 +195,7 @@ async fn a_broker_message_gets_its_handler_in_era_b(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era(C, D))]
+#[suite::test(each_era(V0_1024, V0_2603))]
 async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
     let message = Uuid::now_v7();
     let (other, id) = insert_in_two_databases(&db, DeadLetter::broker().source(message)).await;
@@ -219,7 +223,7 @@ async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
     assert_same_dead_letter(&db, &other, id).await;
 }
 
-#[suite::test(each_era(C, D))]
+#[suite::test(each_era(V0_1024, V0_2603))]
 async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();

@@ -97,7 +97,7 @@ async fn a_head_is_not_promoted_without_a_follower_that_is_running(db: TestDatab
     assert_eq!(left, [head, running]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatabase) {
     let [first, second] = Message::events();
     first.send(&db).await;
@@ -130,7 +130,7 @@ async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatab
     assert_eq!(order, [first.id, second.id]);
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
     let [first, second, third] = insert_dead_lettered_stream(&db)
         .await
@@ -164,7 +164,7 @@ async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
     assert!(warnings.contains(&later), "{warnings}");
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
     let [first, ..] = insert_dead_lettered_stream(&db).await;
 
@@ -183,7 +183,7 @@ async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
     assert_eq!(count_outbox_rows(&db).await, 2);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn show_promises_no_replay_that_an_earlier_hold_would_stop(db: TestDatabase) {
     let [first, second, _] = insert_dead_lettered_stream(&db).await;
     db.execute("UPDATE wh_dead_letters SET recovery_status = 2")
@@ -199,7 +199,7 @@ async fn show_promises_no_replay_that_an_earlier_hold_would_stop(db: TestDatabas
     Screens::new().add(&show);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn show_says_that_the_replay_of_a_held_stream_includes_the_holds(db: TestDatabase) {
     let [_, second, _] = insert_dead_lettered_stream(&db).await;
     let second = second.to_string();
@@ -294,7 +294,7 @@ async fn projections_and_received_events_wait_too(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_preview_follows_a_stream_from_one_batch_to_the_next(db: TestDatabase) {
     let template = db.insert(DeadLetter::perspective()).await;
     db.execute(&format!(
@@ -330,7 +330,7 @@ async fn a_preview_follows_a_stream_from_one_batch_to_the_next(db: TestDatabase)
     assert_eq!(summary["ready"], summary["judged"]);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn an_item_that_the_server_refuses_keeps_its_followers_back(db: TestDatabase) {
     let [first, second, third] = insert_dead_lettered_stream(&db).await;
     db.execute("ALTER TABLE wh_outbox ADD CHECK (event_data #>> '{p,Number}' <> '2')")

@@ -31,7 +31,7 @@ async fn requeued_types(db: &TestDatabase) -> Vec<String> {
         .await
 }
 
-#[suite::test(any_era(C, EPlus))]
+#[suite::test(any_era(V0_1024, StandAlone))]
 async fn a_script_replays_only_the_listed_types_and_records_why(db: TestDatabase) {
     insert_both_types(&db).await;
     let elsewhere =
@@ -50,7 +50,7 @@ async fn a_script_replays_only_the_listed_types_and_records_why(db: TestDatabase
     audit.assert_stdout_contains("SendReceipt (from the configuration)");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_stored_plan_keeps_the_types_that_it_was_made_with(db: TestDatabase) {
     insert_both_types(&db).await;
     let plan = change(&db, RECEIPTS, "replay --all --plan-only -o ids").run();
@@ -62,7 +62,7 @@ async fn a_stored_plan_keeps_the_types_that_it_was_made_with(db: TestDatabase) {
     assert_eq!(requeued_types(&db).await, ["Shop.SendReceipt, Shop"]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn other_refusals_stay(db: TestDatabase) {
     let first = letter("CapturePayment").at("-2h");
     let stream = uuid::Uuid::now_v7();
@@ -75,7 +75,7 @@ async fn other_refusals_stay(db: TestDatabase) {
     assert!(requeued_types(&db).await.is_empty());
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_projection_is_never_allowed_to_be_late(db: TestDatabase) {
     let stream = uuid::Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
@@ -89,7 +89,7 @@ async fn a_projection_is_never_allowed_to_be_late(db: TestDatabase) {
     assert_eq!(refused.json()["data"][0]["code"], "order-unknown");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_prompt_says_who_knows_and_is_not_recommended_again(db: TestDatabase) {
     let mut screens = Screens::new();
     let timeout = |name| letter(name).error("TimeoutException: no answer").at("-1h");
@@ -125,7 +125,7 @@ async fn the_prompt_says_who_knows_and_is_not_recommended_again(db: TestDatabase
     assert!(groups.next_steps()[0].starts_with("replay"), "{groups:#?}");
 }
 
-#[suite::test(any_era(C, EPlus))]
+#[suite::test(any_era(V0_1024, StandAlone))]
 async fn every_change_records_which_of_its_messages_were_allowed_to_be_late(db: TestDatabase) {
     for verb in ["replay", "dlq unhold --allow-lossy"] {
         let receipt = db.insert(letter("SendReceipt")).await;
@@ -144,7 +144,7 @@ async fn every_change_records_which_of_its_messages_were_allowed_to_be_late(db: 
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_listed_types_are_shown_among_the_settings(db: TestDatabase) {
     let show = Whizbang::new(&db)
         .config(RECEIPTS)
@@ -153,7 +153,7 @@ async fn the_listed_types_are_shown_among_the_settings(db: TestDatabase) {
         .assert_stdout_contains("may_arrive_late,SendReceipt,");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_name_with_part_of_its_namespace_allows_only_that_type(db: TestDatabase) {
     db.insert(letter("Mail.StatusChanged")).await;
     db.insert(letter("Payments.StatusChanged")).await;

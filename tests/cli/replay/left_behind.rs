@@ -10,7 +10,7 @@ use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn promoted_followers_are_not_forgotten(db: TestDatabase) {
     let mut screens = Screens::new();
     for (pattern, flags) in [("ee", ""), ("eee", " --chunk 1")] {
@@ -25,7 +25,7 @@ async fn promoted_followers_are_not_forgotten(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_stored_plan_reports_them_once_it_is_applied(db: TestDatabase) {
     let head = emit(&db, "eee", StoreCalls::Several).await[0].id;
     run_change(&db, &format!("promote {head} --with-followers")).expect_status(0);
@@ -42,7 +42,7 @@ async fn a_stored_plan_reports_them_once_it_is_applied(db: TestDatabase) {
         .assert_stderr_contains("2 later dead letters");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_suggested_command_shows_those_of_many_streams(db: TestDatabase) {
     db.insert(DeadLetter::outbox().needs_decision()).await;
     let mut heads = Vec::new();
@@ -60,7 +60,7 @@ async fn the_suggested_command_shows_those_of_many_streams(db: TestDatabase) {
     assert_eq!(groups["data"][0]["count"], 4, "{groups}");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn skipped_dead_letters_are_counted_but_not_reported_twice(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let events = emit(&db, "eee", StoreCalls::Several).await;
@@ -77,7 +77,7 @@ async fn skipped_dead_letters_are_counted_but_not_reported_twice(db: TestDatabas
     assert!(!replay.stderr.contains("later dead"), "{}", replay.stderr);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn earlier_closed_and_unrelated_dead_letters_are_not_counted(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let events = emit(&db, "eee", StoreCalls::Several).await;

@@ -15,7 +15,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_message_that_is_back_already_is_refused(db: TestDatabase) {
     for table in WorkTable::ALL {
         let work = table.row();
@@ -36,7 +36,7 @@ async fn a_message_that_is_back_already_is_refused(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_projection_item_that_is_there_under_another_id_is_refused(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -59,7 +59,7 @@ async fn a_projection_item_that_is_there_under_another_id_is_refused(db: TestDat
     );
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -91,7 +91,7 @@ async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) 
     expect_refused_item(&db, letter, &[OUT_OF_ORDER], "event-missing");
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     for letter in [
         DeadLetter::outbox_without_stream().given_up(),
@@ -103,7 +103,7 @@ async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_held_dead_letter_needs_a_flag_only_if_someone_else_holds_it(db: TestDatabase) {
     for (letter, flags) in [
         (
@@ -124,7 +124,7 @@ async fn a_held_dead_letter_needs_a_flag_only_if_someone_else_holds_it(db: TestD
     }
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db
@@ -169,13 +169,13 @@ async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
     screens.add(&by_filter.run().expect_status(0));
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::E]);
+    let mut screens = Screens::changing_in(&[Era::V0_2624]);
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     expect_done_item(&db, letter, &[]);
 
-    if db.era() >= Era::E {
+    if db.era() >= Era::V0_2624 {
         expect_refused_item(&db, letter, &[], "already-back");
         db.execute("SELECT complete_outbox_published(array_agg(message_id)) FROM wh_outbox")
             .await;
@@ -189,12 +189,12 @@ async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestData
     screens.add_field(&output, "/data/0/message");
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_recovery_that_did_not_end_is_explained(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::outbox_without_stream().recovering())
         .await;
-    if db.era() >= Era::E {
+    if db.era() >= Era::V0_2624 {
         // In these eras, "recovering" means that the message was requeued. Its row is gone, so it
         // has run.
         expect_refused_item(&db, letter, &[], "ran-since");
@@ -212,7 +212,7 @@ async fn a_recovery_that_did_not_end_is_explained(db: TestDatabase) {
     expect_refused_item(&db, letter, &[], "unknown-status");
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_unknown_source_table_is_refused_by_name(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::outbox_without_stream().column("source_table", "wh_archive"))
@@ -225,7 +225,7 @@ async fn an_unknown_source_table_is_refused_by_name(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_missing_body_is_refused_by_name(db: TestDatabase) {
     for envelope in [json!({"metadata": {}}), json!("text"), json!([1])] {
         let letter = db
@@ -255,7 +255,7 @@ async fn a_missing_body_is_refused_by_name(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) {
     // The work tables limit the length of these columns, but the dead-letter table doesn't.
     let stream = Uuid::now_v7();
@@ -273,7 +273,7 @@ async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) 
         (WorkTable::Inbox, "message_type", 500),
         (WorkTable::Perspective, "perspective_name", 200),
     ] {
-        if db.era() >= Era::E && table == WorkTable::Inbox {
+        if db.era() >= Era::V0_2624 && table == WorkTable::Inbox {
             continue; // The service alone puts it back.
         }
 
@@ -303,7 +303,7 @@ async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) 
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn at_most_once_needs_its_own_flag(db: TestDatabase) {
     let letter =
         DeadLetter::outbox().metadata(json!({"scheduleId": "s-1", "deliveryGuarantee": 1}));
@@ -329,7 +329,7 @@ async fn at_most_once_needs_its_own_flag(db: TestDatabase) {
     expect_done_item(&db, letter, &[OUT_OF_ORDER, "--break-at-most-once"]);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_refusal_changes_nothing_and_leaves_a_record(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::outbox_without_stream().given_up())
@@ -356,7 +356,7 @@ async fn a_refusal_changes_nothing_and_leaves_a_record(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_event_that_is_not_stamped_is_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();

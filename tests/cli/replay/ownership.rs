@@ -39,7 +39,7 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
     let message = db.insert(table.row().stream(stream).event(event)).await;
     if schema == BILLING {
         let halves: &[&str] = match (table, db.era()) {
-            (WorkTable::Inbox, Era::D | Era::E | Era::S | Era::EPlus) => {
+            (WorkTable::Inbox, Era::V0_2603 | Era::V0_2624 | Era::V0_4521 | Era::StandAlone) => {
                 &["wh_inbox_state", "wh_inbox"]
             }
             (table, _) => &[table.name()],
@@ -83,7 +83,7 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
 /// Copies a dead letter to the other service, as happened when services stopped sharing the table
 /// of era B.
 async fn copy_dead_letter(db: &TestDatabase, letter: Uuid, from: &str, to: &str) {
-    if db.era() != Era::B {
+    if db.era() != Era::V0_962 {
         db.execute(&format!(
             "INSERT INTO {to}.wh_dead_letters SELECT * FROM {from}.wh_dead_letters \
              WHERE dead_letter_id = '{letter}'"
@@ -92,12 +92,12 @@ async fn copy_dead_letter(db: &TestDatabase, letter: Uuid, from: &str, to: &str)
     }
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
     add_service_with_functions(&db).await;
     for table in WorkTable::replayed_by_whizbang(db.era()) {
         let (message, letter) = promote_in(&db, BILLING, table).await;
-        if db.era() != Era::B {
+        if db.era() != Era::V0_962 {
             // After era B each service has its own dead-letter table, so the id is not found in
             // this one.
             let output = replay_command(&db, &[letter], &[])
@@ -127,7 +127,7 @@ async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn what_we_promoted_is_ours_whoever_else_has_a_copy(db: TestDatabase) {
     add_service_with_functions(&db).await;
     for table in
@@ -138,7 +138,7 @@ async fn what_we_promoted_is_ours_whoever_else_has_a_copy(db: TestDatabase) {
         let item = expect_done_item(&db, letter, &[OUT_OF_ORDER]);
         assert_eq!(item["after"]["owner"], "own", "{item}");
 
-        if db.era() != Era::B {
+        if db.era() != Era::V0_962 {
             assert!(item["warnings"].to_string().contains(BILLING), "{item}");
         }
         assert_eq!(
@@ -160,7 +160,7 @@ async fn add_second_service(db: &TestDatabase) {
     .await;
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn another_services_dead_letter_is_refused(db: TestDatabase) {
     add_second_service(&db).await;
     let mover = Uuid::now_v7();
@@ -183,7 +183,7 @@ async fn another_services_dead_letter_is_refused(db: TestDatabase) {
 }
 
 // From era E on, only the service requeues inbox messages.
-#[suite::test(any_era(B, C, D))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn a_message_that_only_another_service_received_is_refused(db: TestDatabase) {
     add_second_service(&db).await;
     let message = Uuid::now_v7();
@@ -198,7 +198,7 @@ async fn a_message_that_only_another_service_received_is_refused(db: TestDatabas
     expect_refused_item(&db, letter, &["--assume-own"], "foreign");
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     add_second_service(&db).await;
@@ -218,7 +218,7 @@ async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDataba
 }
 
 // From era E on, only the service requeues inbox messages.
-#[suite::test(any_era(B, C, D))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;
     add_second_service(&db).await;
@@ -244,7 +244,7 @@ async fn a_copy_elsewhere_is_named(db: TestDatabase) {
     assert!(copy, "the copy is left alone");
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
     add_second_service(&db).await;
     let message = Uuid::now_v7();
@@ -272,7 +272,7 @@ async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
     assert_eq!(fetch_dead_letter(&db, theirs).await["recovery_status"], 0);
 }
 
-#[suite::test(era(B))]
+#[suite::test(era(V0_962))]
 async fn nobody_is_advised_to_give_up_what_another_service_can_replay(db: TestDatabase) {
     add_billing_service(&db).await;
     let stream = Uuid::now_v7();
@@ -290,7 +290,7 @@ async fn nobody_is_advised_to_give_up_what_another_service_can_replay(db: TestDa
     Screens::new().add(&output);
 }
 
-#[suite::test(any_era(B, C))]
+#[suite::test(any_era(V0_962, V0_1024))]
 async fn giving_up_is_still_advised_if_the_only_service_lacks_the_event(db: TestDatabase) {
     let letter = DeadLetter::perspective().column("recovery_attempts", 9);
     let id = db.insert(letter).await.to_string();

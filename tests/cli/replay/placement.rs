@@ -56,7 +56,7 @@ pub async fn insert_dead_lettered_event(
         .await
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_message_is_placed_between_its_waiting_neighbours(db: TestDatabase) {
     let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -74,7 +74,7 @@ async fn a_message_is_placed_between_its_waiting_neighbours(db: TestDatabase) {
     assert!(micros_between(&db, second, third).await > 0);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_recorded_place_is_free_again(db: TestDatabase) {
     let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -91,7 +91,7 @@ async fn a_recorded_place_is_free_again(db: TestDatabase) {
     assert_eq!(micros_between(&db, first, second).await, before);
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_worker_takes_it_between_its_neighbours(db: TestDatabase) {
     let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -123,7 +123,7 @@ async fn a_worker_takes_it_between_its_neighbours(db: TestDatabase) {
     assert!(worker.complete(WorkTable::Outbox, second).await);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn it_never_jumps_over_a_predecessor_in_back_off(db: TestDatabase) {
     // Facts §6.23: ids 10 ms apart, rows 50 ms later.
     let [first, second] = ascending_ids();
@@ -173,7 +173,7 @@ async fn replay_without_a_gap(db: &TestDatabase) -> (Output, Uuid, Uuid) {
     (output, second, third)
 }
 
-#[suite::test(any_era(D, S))]
+#[suite::test(any_era(V0_2603, V0_4521))]
 async fn without_a_gap_its_id_places_it_among_rows_of_the_same_time(db: TestDatabase) {
     let (output, second, third) = replay_without_a_gap(&db).await;
 
@@ -181,7 +181,7 @@ async fn without_a_gap_its_id_places_it_among_rows_of_the_same_time(db: TestData
     assert_eq!(micros_between(&db, second, third).await, 0);
 }
 
-#[suite::test(any_era(B, C, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, StandAlone))]
 async fn without_a_gap_it_goes_to_the_tail_and_says_so(db: TestDatabase) {
     let mut screens = Screens::new();
 
@@ -192,7 +192,7 @@ async fn without_a_gap_it_goes_to_the_tail_and_says_so(db: TestDatabase) {
     assert!(micros_between(&db, third, second).await > 0);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_message_with_a_random_id_goes_to_the_tail_and_says_so(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -210,7 +210,7 @@ async fn a_message_with_a_random_id_goes_to_the_tail_and_says_so(db: TestDatabas
     assert!(micros_between(&db, waiting, random).await > 0);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn at_tail_puts_a_message_at_the_end_of_its_stream(db: TestDatabase) {
     let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -225,7 +225,7 @@ async fn at_tail_puts_a_message_at_the_end_of_its_stream(db: TestDatabase) {
     assert!(micros_between(&db, third, second).await > 0);
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn several_of_one_stream_keep_their_order(db: TestDatabase) {
     let all: [Uuid; 6] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -254,7 +254,7 @@ async fn several_of_one_stream_keep_their_order(db: TestDatabase) {
     assert_eq!(distinct, 6);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn finished_rows_are_no_neighbours(db: TestDatabase) {
     let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -293,7 +293,7 @@ async fn rows_that_wait_for_coalescing_are_neighbours(db: TestDatabase) {
     assert_eq!(micros_between(&db, first, second).await, 1);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_projection_item_is_claimed_in_the_order_of_its_event(db: TestDatabase) {
     let events: [Uuid; 3] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -314,7 +314,7 @@ async fn a_projection_item_is_claimed_in_the_order_of_its_event(db: TestDatabase
     assert_eq!(worker.claim(WorkTable::Perspective).await, items);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_all_zero_stream_counts_as_no_stream(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox().stream(Uuid::nil())).await;
     let item = expect_done_item(&db, letter, &[]);
@@ -330,7 +330,7 @@ async fn an_all_zero_stream_counts_as_no_stream(db: TestDatabase) {
     assert!(fetch_row(&db, "wh_outbox", "message_id", message).await["stream_id"].is_null());
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn extreme_timestamps_do_not_prevent_a_replay(db: TestDatabase) {
     let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -359,7 +359,7 @@ async fn extreme_timestamps_do_not_prevent_a_replay(db: TestDatabase) {
     assert_eq!(order, [first, second, third]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn messages_of_one_millisecond_keep_their_order_however_they_are_named(db: TestDatabase) {
     let (first, stream) = (Uuid::now_v7().as_u128() & !0xf, Uuid::now_v7());
     let messages = [3, 1, 2].map(|number| Uuid::from_u128(first + number));

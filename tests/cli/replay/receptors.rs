@@ -16,7 +16,7 @@ async fn restorable(db: &TestDatabase, error: &str) -> Uuid {
     promote(db, db.insert(Row::inbox().failed(error)).await)
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(each_era(V0_1024, StandAlone))]
 async fn a_begun_receptor_is_refused_until_every_instance_has_restarted(db: TestDatabase) {
     db.insert(Row::gone_instance()).await;
     let old = db.insert(Row::live_instance()).await;
@@ -46,7 +46,7 @@ async fn other_errors_need_no_restart_and_the_flag_overrides_it(db: TestDatabase
     replay(&db, begun, &[OUT_OF_ORDER, "--allow-lossy"]).expect_status(0);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn both_reasons_for_allow_lossy_are_named(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let letter = db.insert(DeadLetter::inbox().error(RECEPTOR_ERROR)).await;
@@ -57,7 +57,7 @@ async fn both_reasons_for_allow_lossy_are_named(db: TestDatabase) {
     refusal.assert_stdout_contains("An instance that may have tried it is still running");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_service_is_not_left_to_skip_them_either(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let letter = db.insert(DeadLetter::inbox().error(RECEPTOR_ERROR)).await;
@@ -78,7 +78,7 @@ async fn the_service_is_not_left_to_skip_them_either(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(each_era(V0_1024, StandAlone))]
 async fn a_retry_that_would_skip_them_is_reported_until_it_is_held(db: TestDatabase) {
     let run = |line: &str| Whizbang::new(&db).args(line.split(' ')).run();
     let begun = || DeadLetter::inbox().error(RECEPTOR_ERROR);
@@ -106,7 +106,7 @@ async fn a_retry_that_would_skip_them_is_reported_until_it_is_held(db: TestDatab
     run("check skipped-receptors").expect_status(0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_sentence_of_maintenance_hides_no_receptor(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let error = format!("MaxAttemptsExceeded: attempts=11 > max=10, last error: {RECEPTOR_ERROR}");
@@ -115,7 +115,7 @@ async fn the_sentence_of_maintenance_hides_no_receptor(db: TestDatabase) {
     expect_refused_item(&db, letter, &[OUT_OF_ORDER], "receptors-skipped");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_forced_replay_is_not_said_to_reach_its_receptors(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let letter = restorable(&db, RECEPTOR_ERROR).await;

@@ -15,7 +15,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
     let original = Row::outbox()
         .failed("boom")
@@ -24,7 +24,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
         .at("-2h")
         .column("flags", 8);
 
-    let original = if db.era() >= Era::D {
+    let original = if db.era() >= Era::V0_2603 {
         original.column("priority", 40)
     } else {
         original
@@ -33,7 +33,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
     let before = fetch_row(&db, "wh_outbox", "message_id", id).await;
 
     // From era E on, the message keeps its priority.
-    let lowered = if db.era() >= Era::E { 40 } else { 250 };
+    let lowered = if db.era() >= Era::V0_2624 { 40 } else { 250 };
     for (flags, priority) in [
         (&[OUT_OF_ORDER][..], lowered),
         (&[OUT_OF_ORDER, "--restore-priority"], 40),
@@ -44,18 +44,18 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
 
         let after = fetch_row(&db, "wh_outbox", "message_id", id).await;
         let mut expected = vec!["attempts", "error", "failure_reason", "status"];
-        if db.era() >= Era::D {
+        if db.era() >= Era::V0_2603 {
             assert_eq!(after["priority"], priority);
             if priority == 250 {
                 expected.insert(3, "priority");
             }
         }
 
-        if db.era() >= Era::E {
+        if db.era() >= Era::V0_2624 {
             // The service assigns a new partition and a position, and links the row to its dead
             // letter.
             expected.extend(["partition_number", "recovered_from_dead_letter_id"]);
-            if db.era() == Era::EPlus {
+            if db.era() == Era::StandAlone {
                 expected.push("emission_position");
             }
             expected.sort_unstable();
@@ -63,13 +63,16 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
 
         // The second iteration starts from the row that the first replay left.
         assert_eq!(differing_columns(&before, &after), expected);
-        assert_eq!(after["status"], if db.era() >= Era::E { 1 } else { 3 });
+        assert_eq!(
+            after["status"],
+            if db.era() >= Era::V0_2624 { 1 } else { 3 }
+        );
         assert_eq!(
             (after["attempts"].clone(), after["error"].clone()),
             (json!(0), Value::Null)
         );
 
-        if db.era() >= Era::D && priority == 250 {
+        if db.era() >= Era::V0_2603 && priority == 250 {
             db.execute(&format!(
                 "UPDATE wh_outbox SET priority = 40 WHERE message_id = '{id}'"
             ))
@@ -84,7 +87,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
 }
 
 // From era E on, only the service requeues inbox messages.
-#[suite::test(each_era(B, C, D))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603))]
 async fn a_promoted_inbox_row_comes_back_as_it_was(db: TestDatabase) {
     let original = Row::inbox()
         .failed("boom")
@@ -102,14 +105,14 @@ async fn a_promoted_inbox_row_comes_back_as_it_was(db: TestDatabase) {
 
     let after = fetch_inbox_row(&db, id).await;
     let mut expected = vec!["attempts", "error", "failure_reason", "status"];
-    if db.era() >= Era::D {
+    if db.era() >= Era::V0_2603 {
         expected.insert(3, "priority");
     }
     assert_eq!(differing_columns(&before, &after), expected);
     assert_eq!(after["status"], 3);
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -133,11 +136,11 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
 
     let after = fetch_row(&db, table.name(), table.key_column(), id).await;
     let mut expected = vec!["attempts", "error", "failure_reason", "status"];
-    if db.era() >= Era::D {
+    if db.era() >= Era::V0_2603 {
         expected.push("failures");
     }
 
-    if db.era() >= Era::E {
+    if db.era() >= Era::V0_2624 {
         // The service recreates the row with a partition, a version and a link to its dead letter.
         expected.extend([
             "created_at",
@@ -146,7 +149,7 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
         ]);
     } else {
         assert_eq!(after["partition_number"], 17);
-        if db.era() == Era::D {
+        if db.era() == Era::V0_2603 {
             expected.push("priority");
         }
     }
@@ -156,10 +159,10 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     assert_eq!(after["status"], 1);
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_schedule_of_a_failed_row_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
     let original = Row::outbox().scheduled_in("1h").failed("boom");
-    let original = if db.era() == Era::B {
+    let original = if db.era() == Era::V0_962 {
         original
     } else {
         original.column("coalesce_group", "burst")
@@ -178,7 +181,7 @@ async fn fetch_schedule(db: &TestDatabase, id: Uuid) -> Value {
     fetch_row(db, "wh_outbox", "message_id", id).await["scheduled_for"].clone()
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn only_the_time_that_the_application_had_set_comes_back(db: TestDatabase) {
     let scheduled = || Row::outbox().scheduled_in("7d");
     for (row, earlier_changes, is_kept) in [
@@ -210,7 +213,7 @@ async fn only_the_time_that_the_application_had_set_comes_back(db: TestDatabase)
     }
 }
 
-#[suite::test(each_era(C, S, EPlus))]
+#[suite::test(each_era(V0_1024, V0_4521, StandAlone))]
 async fn the_applications_time_survives_an_undo_and_an_edit(db: TestDatabase) {
     let mut screens = Screens::new();
     let reminder = Row::outbox().column("is_event", false).scheduled_in("7d");
@@ -236,7 +239,7 @@ async fn the_applications_time_survives_an_undo_and_an_edit(db: TestDatabase) {
     assert_eq!(fetch_schedule(&db, copy).await, schedule);
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     for table in
         WorkTable::replayed_by_whizbang(db.era()).filter(|&table| table != WorkTable::Perspective)
@@ -262,7 +265,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
 
             // From era E on, the service's store function decides how to say "none".
             let (metadata, scope) = match db.era() {
-                Era::S | Era::EPlus => (metadata, Some("null")),
+                Era::V0_4521 | Era::StandAlone => (metadata, Some("null")),
                 _ => (metadata, scope),
             };
             let after: (String, Option<String>) = sqlx::query_as(sqlx::AssertSqlSafe(format!(
@@ -299,7 +302,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     assert_eq!(scope.as_deref(), Some("null"));
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
@@ -331,7 +334,7 @@ async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabas
     assert_eq!(after["metadata"], json!({"hops": 2}));
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_table(
     db: TestDatabase,
 ) {
@@ -368,7 +371,7 @@ async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_tab
     }
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
     // A row that the service's recovery created must not count as evidence for its type.
     db.insert(
@@ -393,7 +396,7 @@ async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
 }
 
 // From era E on, only the service requeues inbox messages.
-#[suite::test(any_era(B, C, D))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;
     let mut screens = Screens::new();
@@ -417,7 +420,7 @@ async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase)
     assert!(lost.contains("is_event"), "{lost}");
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_lost_tenant_scope_needs_allow_lossy(db: TestDatabase) {
     for table in
         WorkTable::replayed_by_whizbang(db.era()).filter(|&table| table != WorkTable::Perspective)
@@ -434,7 +437,7 @@ async fn a_lost_tenant_scope_needs_allow_lossy(db: TestDatabase) {
 }
 
 // From era E on, only the service requeues inbox messages.
-#[suite::test(each_era(B, C, D))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603))]
 async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: TestDatabase) {
     for (age, kept) in [("-80h", true), ("-90h", false)] {
         let id = db.insert(Row::inbox().at(age).failed("boom")).await;
@@ -462,7 +465,7 @@ async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: Tes
             .await;
         assert_eq!(fresh, !kept, "{age}");
 
-        if db.era() >= Era::D {
+        if db.era() >= Era::V0_2603 {
             let same: bool = db
                 .scalar(&format!(
                     "SELECT i.received_at = s.received_at
@@ -475,7 +478,7 @@ async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: Tes
     }
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_text_of_a_body_never_changes(db: TestDatabase) {
     let forty = "1234567890123456789012345678901234567890.1234567890";
     let bodies = [
@@ -493,7 +496,7 @@ async fn the_text_of_a_body_never_changes(db: TestDatabase) {
         for body in &bodies {
             // Only the service puts inbox messages back, and its function treats a JSON null body
             // as missing.
-            if db.era() >= Era::E && (table == "wh_inbox" || body == "null") {
+            if db.era() >= Era::V0_2624 && (table == "wh_inbox" || body == "null") {
                 continue;
             }
 
@@ -530,7 +533,7 @@ async fn the_text_of_a_body_never_changes(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(B, C, D))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603))]
 async fn the_audit_log_remembers_only_a_kind_that_a_real_row_has_shown(db: TestDatabase) {
     let letter = |name: &str| DeadLetter::inbox().message_type(name);
     let empty_inbox = || db.execute("DELETE FROM wh_inbox");

@@ -35,7 +35,7 @@ async fn insert_with_event(db: &TestDatabase, letter: Row) -> Uuid {
     db.insert(letter.source(event).stream(stream)).await
 }
 
-#[suite::test(each_era(B, C))]
+#[suite::test(each_era(V0_962, V0_1024))]
 async fn an_unreadable_service_may_own_a_received_message(db: TestDatabase) {
     let received = insert_with_event(&db, DeadLetter::inbox()).await;
     let sent = insert_with_event(&db, DeadLetter::outbox()).await;
@@ -46,7 +46,7 @@ async fn an_unreadable_service_may_own_a_received_message(db: TestDatabase) {
     add_billing_service(&db).await;
 
     assert_eq!(replay(sent), Value::Null);
-    if db.era() > Era::B {
+    if db.era() > Era::V0_962 {
         assert_eq!(replay(received), Value::Null);
         return;
     }
@@ -63,7 +63,7 @@ async fn an_unreadable_service_may_own_a_received_message(db: TestDatabase) {
     assert_eq!(replay(received), Value::Null);
 }
 
-#[suite::test(each_era(B, C))]
+#[suite::test(each_era(V0_962, V0_1024))]
 async fn giving_up_skips_what_another_service_needs(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     add_billing_service(&db).await;
@@ -75,7 +75,7 @@ async fn giving_up_skips_what_another_service_needs(db: TestDatabase) {
     let letter = DeadLetter::outbox().column("dead_lettered_by", instance.to_string());
     let letter = db.insert(letter).await;
     let is_refused = |line: String| !refusal_code(&db, &db.url(), &line).is_null();
-    let is_shared = db.era() == Era::B;
+    let is_shared = db.era() == Era::V0_962;
 
     assert_eq!(is_refused(format!("dlq give-up {letter}")), is_shared);
     assert!(!is_refused(format!("dlq hold {letter}")));

@@ -42,7 +42,7 @@ struct Team {
 
 impl Team {
     async fn new() -> Self {
-        Self::for_database(TestDatabase::new(Era::C).await, "").await
+        Self::for_database(TestDatabase::new(Era::V0_1024).await, "").await
     }
 
     async fn for_database(db: TestDatabase, config: &str) -> Self {

@@ -33,7 +33,7 @@ async fn a_requester_has_no_write_privilege_on_any_table() {
     assert!(team.db.scalar::<i64>(&writable(&team.runner)).await > 10);
 }
 
-#[suite::test(quick, any_era(C, D, EPlus))]
+#[suite::test(quick, any_era(V0_1024, V0_2603, StandAlone))]
 async fn a_requested_replay_has_the_result_of_a_direct_one(db: TestDatabase) {
     let team = Team::for_database(db, "").await;
     let _runner = team.start_runner().await;

@@ -112,7 +112,7 @@ fn dump(db: &TestDatabase, role: &Role) -> Option<String> {
         .then(|| String::from_utf8(output.stdout).unwrap())
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_backup_has_the_saved_rows_of_every_service(db: TestDatabase) {
     let backup = create_backup_role(&db).await;
     add_billing_service(&db).await;
@@ -127,7 +127,7 @@ async fn a_backup_has_the_saved_rows_of_every_service(db: TestDatabase) {
 
 #[suite::test]
 async fn a_copy_of_the_outbox_is_not_a_service() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let reader = create_role_for(&db, SCHEMA, "", &["--read-only"]).await;
     db.execute("CREATE SCHEMA before_fix; CREATE TABLE before_fix.wh_outbox AS TABLE wh_outbox")
         .await;

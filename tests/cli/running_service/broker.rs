@@ -40,7 +40,7 @@ async fn begin_outage(db: &TestDatabase) -> (LivingService<'_>, Vec<Uuid>) {
     (service, ids)
 }
 
-#[suite::test(quick, each_era(S, EPlus))]
+#[suite::test(quick, each_era(V0_4521, StandAlone))]
 async fn a_silent_outage_is_reported_as_that(db: TestDatabase) {
     let (_service, ids) = begin_outage(&db).await;
 
@@ -82,7 +82,7 @@ async fn a_silent_outage_is_reported_as_that(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn messages_that_were_dead_lettered_unsent_point_to_the_broker(db: TestDatabase) {
     let (mut service, _) = begin_outage(&db).await;
 
@@ -99,12 +99,12 @@ async fn messages_that_were_dead_lettered_unsent_point_to_the_broker(db: TestDat
     assert_eq!(replayed.json()["summary"]["done"], 5);
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn every_main_command_works_after_three_hours_without_a_broker(db: TestDatabase) {
     let (mut service, mut ids) = begin_outage(&db).await;
 
     // An older service keeps trying, and dead-letters the messages with the broker's error.
-    let (line, evidence) = if db.era() >= Era::E {
+    let (line, evidence) = if db.era() >= Era::V0_2624 {
         ("overview", DIAGNOSIS)
     } else {
         ("dlq groups", "BrokerUnreachable")
@@ -254,7 +254,7 @@ async fn recent_scheduled_and_replayed_messages_are_not_late(db: TestDatabase) {
     assert!(!run(&db, "stream blocked").stderr.contains(DIAGNOSIS));
 }
 
-#[suite::test(any_era(D, EPlus))]
+#[suite::test(any_era(V0_2603, StandAlone))]
 async fn leased_idle_work_is_not_late(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     for row in [Row::inbox(), Row::perspective_event()] {

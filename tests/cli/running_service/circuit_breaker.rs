@@ -40,7 +40,7 @@ async fn add_outage(db: &TestDatabase) {
     add_failures(db, 12, parcel, TIMEOUT).await;
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn it_trips_only_if_waiting_can_help(db: TestDatabase) {
     let invalid = "System.ComponentModel.DataAnnotations.ValidationException: Street is required.";
     let rejected = "Shop.PaymentException: status 422";
@@ -92,7 +92,7 @@ async fn it_trips_only_if_waiting_can_help(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn it_leaves_out_projections_and_unstored_events(db: TestDatabase) {
     add_failures(&db, 10, |_| Row::perspective_event(), TIMEOUT).await;
     add_failures(&db, 10, |_| Row::inbox(), TIMEOUT).await;
@@ -111,7 +111,7 @@ async fn it_leaves_out_projections_and_unstored_events(db: TestDatabase) {
     assert!(recorded.contains(&stored) && !recorded.contains(&unstored));
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_pause_is_shown_and_can_be_ended_alone(db: TestDatabase) {
     let mut screens = Screens::new();
     let command = |line: &str| Whizbang::new(&db).args(line.split(' '));
@@ -151,7 +151,7 @@ async fn a_pause_is_shown_and_can_be_ended_alone(db: TestDatabase) {
     assert_eq!(db.scalar::<Vec<Uuid>>(parked).await, [by_hand]);
 }
 
-#[suite::test(any_era(C, EPlus))]
+#[suite::test(any_era(V0_1024, StandAlone))]
 async fn a_renewed_pause_is_still_a_pause(db: TestDatabase) {
     let pause = |until: &str| {
         let park = change(&db, &format!("park --failing-types 10 --until {until}")).json_output();
@@ -201,7 +201,7 @@ async fn a_renewed_pause_is_still_a_pause(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(waiting).await, 0);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn half_the_threshold_is_enough_after_a_pause(db: TestDatabase) {
     let pause = || {
         let park = change(&db, "park --failing-types 10 --until +15m")
@@ -228,7 +228,7 @@ async fn half_the_threshold_is_enough_after_a_pause(db: TestDatabase) {
     assert_eq!(pause(), 0, "a few stragglers don't keep their type paused");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_message_that_waits_behind_another_is_never_the_trial(db: TestDatabase) {
     let pause = || {
         change(&db, "park --failing-types 10 --until +15m")
@@ -252,7 +252,7 @@ async fn a_message_that_waits_behind_another_is_never_the_trial(db: TestDatabase
     assert_eq!(db.scalar::<Vec<i32>>(trials).await, [7]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_freeze_leaves_one_request_and_does_not_outlast_itself(db: TestDatabase) {
     let set_policy = |rule: &str| {
         let policy = change(&db, &format!("policy set any {rule}"))
@@ -289,7 +289,7 @@ async fn a_freeze_leaves_one_request_and_does_not_outlast_itself(db: TestDatabas
     assert_eq!(run_breaker().await, ["cancelled", "cancelled", "settled"]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_approved_pause_needs_attention_until_it_is_applied(db: TestDatabase) {
     let check = Whizbang::new(&db).args(["check", "pending-approvals"]);
     add_outage(&db).await;
@@ -329,7 +329,7 @@ async fn an_approved_pause_needs_attention_until_it_is_applied(db: TestDatabase)
     assert!(!check.run().stdout.contains("circuit breaker"));
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn it_pauses_as_much_of_a_backlog_as_needs_no_approval(db: TestDatabase) {
     let untried = || message("Shop.ShipParcel, Shop", "c");
     let oldest = db.insert(untried().at("-2h")).await;
@@ -351,7 +351,7 @@ async fn it_pauses_as_much_of_a_backlog_as_needs_no_approval(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_acknowledgement_covers_only_the_types_and_tenants_that_were_paused(db: TestDatabase) {
     let pause = async |name: &str, tenant: &str| {
         add_failures(&db, 1, |_| message(name, tenant), TIMEOUT).await;
@@ -393,7 +393,7 @@ async fn an_acknowledgement_covers_only_the_types_and_tenants_that_were_paused(d
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_message_that_has_just_been_unparked_is_not_late(db: TestDatabase) {
     let check = Whizbang::new(&db).args(["check", "oldest"]);
     let id = db.insert(Row::outbox().at("-2h")).await;
@@ -411,7 +411,7 @@ async fn a_message_that_has_just_been_unparked_is_not_late(db: TestDatabase) {
     assert!(explain.run().stdout.contains(&late.to_string()));
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_message_whose_pause_has_just_ended_is_not_late(db: TestDatabase) {
     let check = Whizbang::new(&db).args(["check", "oldest"]);
     db.insert(Row::outbox().at("-2h").scheduled_in("-1s")).await;
@@ -421,7 +421,7 @@ async fn a_message_whose_pause_has_just_ended_is_not_late(db: TestDatabase) {
     check.run().expect_status(2);
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn it_changes_no_schedule_that_someone_else_has_set(db: TestDatabase) {
     let failed = || Row::outbox().attempts(2).failed("timeout");
     let mut expected = BTreeSet::from([db.insert(Row::outbox()).await]);
@@ -487,7 +487,7 @@ async fn nothing_hurries_a_paused_message_or_predicts_its_dead_letter(db: TestDa
     db.insert(Row::outbox().stream(stream).at("-1h")).await;
     pause_until(&db, "+15m").await;
 
-    let mut screens = Screens::changing_in(&[Era::D]);
+    let mut screens = Screens::changing_in(&[Era::V0_2603]);
     for line in [
         &format!("stream blocked {stream}"),
         &format!("message show {head}"),
@@ -505,7 +505,7 @@ async fn nothing_hurries_a_paused_message_or_predicts_its_dead_letter(db: TestDa
     }
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(each_era(V0_1024, StandAlone))]
 async fn a_renewed_pause_can_be_undone(db: TestDatabase) {
     let tables = ["wh_outbox", db.era().inbox_states()];
     add_outage(&db).await;
@@ -547,7 +547,7 @@ async fn the_undo_of_a_trial_says_how_to_end_the_rest_of_the_pause(db: TestDatab
     undone.assert_stdout_contains("unpark --paused --type ShipParcel");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_all_clear_mentions_order_only_if_it_may_be_lost(db: TestDatabase) {
     let tie = "UPDATE wh_outbox SET created_at = now(), stream_id = (SELECT gen_random_uuid())";
     let die =
@@ -585,7 +585,7 @@ async fn the_all_clear_mentions_order_only_if_it_may_be_lost(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn check_stays_critical_beside_a_poison_message(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let head = Row::outbox()

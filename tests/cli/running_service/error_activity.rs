@@ -47,11 +47,11 @@ async fn try_one(db: &TestDatabase, worker: &mut Worker, id: &str) -> uuid::Uuid
     worker.claim(WorkTable::Outbox).await[0]
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(each_era(V0_1024, StandAlone))]
 async fn the_advice_follows_an_outage_that_no_rule_knows(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [first, second, ..] = insert_letters::<12>(&db, UNKNOWN).await;
-    let mut screens = (db.era() == Era::EPlus).then(Screens::new);
+    let mut screens = (db.era() == Era::StandAlone).then(Screens::new);
     let mut look = |expected: &str| {
         assert_eq!(activity(&db), expected);
         let show = format!("dlq show {second}");
@@ -83,7 +83,7 @@ async fn the_advice_follows_an_outage_that_no_rule_knows(db: TestDatabase) {
     look("passed");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn parked_or_edited_messages_do_not_show_that_an_error_has_passed(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [edited, replayed, failing, _] = insert_letters(&db, UNKNOWN).await;
@@ -108,7 +108,7 @@ async fn parked_or_edited_messages_do_not_show_that_an_error_has_passed(db: Test
     run(&db, "dlq groups").assert_stderr_contains("Wait before you replay");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_suggested_replay_leaves_out_the_errors_that_still_occur(db: TestDatabase) {
     const REFUSED: &str = "Connection refused";
     let mut worker = Worker::start(&db).await;

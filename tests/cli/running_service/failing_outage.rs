@@ -159,7 +159,7 @@ async fn messages_that_stop_running_are_not_posted_as_a_recovery(db: TestDatabas
 
     let mut promote =
         "promote --all --let-service-recover --include-postponed --allow-unknown-order".to_owned();
-    if matches!(db.era(), Era::B | Era::C | Era::D) {
+    if matches!(db.era(), Era::V0_962 | Era::V0_1024 | Era::V0_2603) {
         promote += " --allow-lossy";
     }
     for stop in ["park --failing-types 3 --until +2h", "park --all", &promote] {

@@ -13,7 +13,7 @@ use crate::support::message::{Message, MessageKind};
 use crate::support::pause::PausedChange;
 use crate::support::worker::Worker;
 
-#[suite::test(any_era(D, EPlus))]
+#[suite::test(any_era(V0_2603, StandAlone))]
 async fn a_claim_that_began_before_a_park_finds_its_rows_leased(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let cases = [
@@ -52,7 +52,7 @@ async fn a_claim_that_began_before_a_park_finds_its_rows_leased(db: TestDatabase
     }
 }
 
-#[suite::test(any_era(D, EPlus))]
+#[suite::test(any_era(V0_2603, StandAlone))]
 async fn a_change_that_waited_for_another_holds_the_stream_that_it_released(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = queue_up(&db, Outbox, Uuid::now_v7(), 3, "-50m").await;
@@ -94,7 +94,7 @@ async fn a_change_that_waited_for_another_holds_the_stream_that_it_released(db: 
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
-#[suite::test(any_era(D, EPlus))]
+#[suite::test(any_era(V0_2603, StandAlone))]
 async fn a_hold_leaves_no_lease_behind(db: TestDatabase) {
     for table in [Perspective, Inbox] {
         let messages = queue_up(&db, table, Uuid::now_v7(), 3, "-50m").await;
@@ -108,7 +108,7 @@ async fn a_hold_leaves_no_lease_behind(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(D, EPlus))]
+#[suite::test(any_era(V0_2603, StandAlone))]
 async fn every_verb_reports_a_stream_that_it_could_not_hold(db: TestDatabase) {
     for verb in ["park", "retry --at +1h", "promote --generation g"] {
         let messages = queue_up(&db, Outbox, Uuid::now_v7(), 3, "-50m").await;
@@ -131,7 +131,7 @@ async fn every_verb_reports_a_stream_that_it_could_not_hold(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_edit_holds_its_stream(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();

@@ -29,10 +29,10 @@ fn run_check(db: &TestDatabase, name: &str) -> (Value, String) {
     (check["measures"][0]["value"].clone(), arguments.to_owned())
 }
 
-#[suite::test(any_era(B, C, D))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
     // Before era C, services share their dead letters, so the overview only points to the manual.
-    let mut screens = Screens::changing_in(&[Era::C]);
+    let mut screens = Screens::changing_in(&[Era::V0_1024]);
     let mut worker = Worker::start(&db).await;
     let [retried] = send_stream(&db).await;
     let [due] = send_stream(&db).await;
@@ -79,7 +79,7 @@ async fn emit_next(db: &TestDatabase, streams: &mut [Vec<Message>]) {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn the_repair_keeps_the_order_through_a_long_outage(db: TestDatabase) {
     db.execute("ALTER TABLE wh_inbox ADD COLUMN priority integer NOT NULL DEFAULT 150")
         .await;
@@ -121,7 +121,7 @@ async fn the_repair_keeps_the_order_through_a_long_outage(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn the_repair_by_filter_skips_a_colleagues_decision(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -146,7 +146,7 @@ async fn the_repair_by_filter_skips_a_colleagues_decision(db: TestDatabase) {
     assert_eq!(other.fetch_identity(&db, "wh_outbox").await, None);
 }
 
-#[suite::test(any_era(B, C, D))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn a_damaged_message_is_reported_after_it_was_sent(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [replayed] = send_stream(&db).await;
@@ -192,7 +192,7 @@ async fn a_damaged_message_is_reported_after_it_was_sent(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(C, D, EPlus))]
+#[suite::test(each_era(V0_1024, V0_2603, StandAlone))]
 async fn doctor_reports_the_events_that_were_never_stored(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     db.execute(&format!(
@@ -218,11 +218,11 @@ async fn doctor_reports_the_events_that_were_never_stored(db: TestDatabase) {
 
     let report = read(&db, "doctor -o json").run().stdout;
     let is_reported = |letter: Uuid| report.contains(&letter.to_string());
-    assert_eq!(is_reported(letters[0]), db.era() < Era::E, "{report}");
+    assert_eq!(is_reported(letters[0]), db.era() < Era::V0_2624, "{report}");
     assert!(!is_reported(letters[1]), "{report}");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_damaged_delivery_counts_for_a_week_from_its_recovery(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = send_stream(&db).await;
@@ -240,7 +240,7 @@ async fn a_damaged_delivery_counts_for_a_week_from_its_recovery(db: TestDatabase
     assert_eq!(listed.stdout.trim(), letter.to_string());
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_message_that_the_service_never_sent_is_not_damaged(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [discarded] = send_stream(&db).await;

@@ -165,13 +165,13 @@ fn follow_first_suggestion(db: &TestDatabase) -> Terminal {
 }
 
 // In era B, a message's retries start again with each dead letter, so the service never stops.
-#[suite::test(any_era(C, D, EPlus))]
+#[suite::test(any_era(V0_1024, V0_2603, StandAlone))]
 async fn the_first_suggestion_replays_a_small_outage_with_an_approver(db: TestDatabase) {
     replay_with_an_approver(&db, 200, 30).await;
 }
 
 // Each era takes minutes, so this runs only on C and E+.
-#[suite::test(full, each_era(C, EPlus))]
+#[suite::test(full, each_era(V0_1024, StandAlone))]
 async fn the_suggestions_clear_a_large_outage_with_an_approver(db: TestDatabase) {
     let mut outage = replay_with_an_approver(&db, 2_000, 300).await;
 
@@ -230,7 +230,7 @@ async fn replay_with_an_approver(
     outage
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_screens_describe_only_what_needs_a_decision_and_what_will_change(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut outage = Outage::begin(&db, 24, 6).await;
@@ -259,7 +259,7 @@ async fn the_screens_describe_only_what_needs_a_decision_and_what_will_change(db
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_unattended_replay_includes_an_outage_unless_it_has_a_limit(db: TestDatabase) {
     let mut outage = Outage::begin(&db, 24, 6).await;
 
@@ -289,7 +289,7 @@ async fn an_unattended_replay_includes_an_outage_unless_it_has_a_limit(db: TestD
     );
 }
 
-#[suite::test(quick, any_era(C, EPlus))]
+#[suite::test(quick, any_era(V0_1024, StandAlone))]
 async fn a_plan_includes_an_outage_but_not_a_failure_after_its_replay(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = Message::events::<1>();
@@ -311,7 +311,7 @@ async fn a_plan_includes_an_outage_but_not_a_failure_after_its_replay(db: TestDa
     );
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_prompt_skips_a_lasting_error_and_a_failed_replay(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [undone, replayed, broken] = [(); 3].map(|()| Message::events::<1>());
@@ -334,7 +334,7 @@ async fn a_prompt_skips_a_lasting_error_and_a_failed_replay(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, [undone[0].id]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_limit_that_was_given_is_exact_at_a_prompt(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [twice, once] = [(); 2].map(|()| Message::events::<1>());
@@ -361,7 +361,7 @@ async fn a_limit_that_was_given_is_exact_at_a_prompt(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, [once[0].id]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_example_runbook_heals_an_outage_beside_held_dead_letters(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let held = Message::events::<120>();
@@ -408,7 +408,7 @@ fn example_runbook(db: &TestDatabase, folder: &Path, canary_wait: &str) -> Whizb
     command(db, "runbook").args([&file])
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_example_runbook_tries_only_a_few_while_the_outage_lasts(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for _ in 0..12 {

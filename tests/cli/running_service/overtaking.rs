@@ -60,13 +60,17 @@ async fn in_an_outage_only_an_older_service_loses_the_order(db: TestDatabase) {
     service.broker = Broker::Failing;
     let [head, ..] = failed_stream(&db, UNREACHABLE).await;
 
-    assert_eq!(is_warned_about(&db, head), db.era() < Era::D);
+    assert_eq!(is_warned_about(&db, head), db.era() < Era::V0_2603);
     let explained = run(&db, &format!("stream blocked {head}"));
     assert!(!explained.next_steps().concat().contains("park "));
 
     service.run_for(5).await;
     let failed: i64 = db.scalar("SELECT count(error) FROM wh_outbox").await;
-    assert_eq!(failed > 1, db.era() < Era::D, "the followers were tried");
+    assert_eq!(
+        failed > 1,
+        db.era() < Era::V0_2603,
+        "the followers were tried"
+    );
 }
 
 #[suite::test(any_era)]
@@ -108,7 +112,7 @@ async fn store_together<const N: usize>(db: &TestDatabase, rows: [Row; N]) -> [U
     ids
 }
 
-#[suite::test(quick, each_era(B, C, D, S, EPlus))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_park_holds_back_the_later_messages_of_its_store_call(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for park in ["park", "park --until +2h", "retry --at +2h"] {
@@ -134,7 +138,7 @@ async fn a_park_holds_back_the_later_messages_of_its_store_call(db: TestDatabase
     }
 }
 
-#[suite::test(any_era(C, EPlus))]
+#[suite::test(any_era(V0_1024, StandAlone))]
 async fn the_rest_of_a_store_call_waits_for_the_back_off_after_a_park(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -159,7 +163,7 @@ async fn the_rest_of_a_store_call_waits_for_the_back_off_after_a_park(db: TestDa
     assert_eq!(run_all(&mut worker, Outbox).await.len(), 3);
 }
 
-#[suite::test(any_era(C, EPlus))]
+#[suite::test(any_era(V0_1024, StandAlone))]
 async fn the_applications_time_holds_back_nothing_of_its_store_call(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let scheduled = || Row::outbox().scheduled_in("7d");
@@ -233,7 +237,7 @@ async fn count_postponed(db: &TestDatabase) -> i64 {
         .await
 }
 
-#[suite::test(any_era(D, EPlus))]
+#[suite::test(any_era(V0_2603, StandAlone))]
 async fn projection_items_are_set_aside_only_if_their_queue_would_stop(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let price = "ewer events will overtake";
@@ -256,7 +260,7 @@ async fn projection_items_are_set_aside_only_if_their_queue_would_stop(db: TestD
     assert_eq!(count_postponed(&db).await, 210);
 }
 
-#[suite::test(any_era(D, EPlus))]
+#[suite::test(any_era(V0_2603, StandAlone))]
 async fn set_aside_leaves_projections_alone_unless_it_is_given_their_stream(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();

@@ -19,7 +19,7 @@ async fn is_due_soon(db: &TestDatabase, letter: Uuid) -> bool {
     .await
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(each_era(V0_1024, StandAlone))]
 async fn a_retry_time_lasts_until_the_next_generation(db: TestDatabase) {
     let letter = db.insert(DeadLetter::perspective()).await;
     let line =
@@ -33,7 +33,7 @@ async fn a_retry_time_lasts_until_the_next_generation(db: TestDatabase) {
     assert!(is_due_soon(&db, letter).await);
 }
 
-#[suite::test(each_era(B, C, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, StandAlone))]
 async fn a_hold_until_the_next_deploy_outlasts_a_restart(db: TestDatabase) {
     let letter = || DeadLetter::outbox().column("error_fingerprint", "60eb09a6");
     let pending = db.insert(letter()).await;
@@ -53,7 +53,7 @@ async fn a_hold_until_the_next_deploy_outlasts_a_restart(db: TestDatabase) {
     assert!(is_due_soon(&db, pending).await);
 }
 
-#[suite::test(each_era(C, S))]
+#[suite::test(each_era(V0_1024, V0_4521))]
 async fn a_decision_warns_exactly_if_a_restart_can_end_it(db: TestDatabase) {
     const RUNNING: &str = "whizbang/0.4521.0+8c1f2e7d";
     const RETRY_LATER: &str = "retry-by-service --at +8h --allow-unknown-order";
@@ -62,7 +62,7 @@ async fn a_decision_warns_exactly_if_a_restart_can_end_it(db: TestDatabase) {
 
     for (generation, decision, ends) in [
         ("unknown", RETRY_LATER, true),
-        ("unknown", "hold --until-deploy", db.era() == Era::C),
+        ("unknown", "hold --until-deploy", db.era() == Era::V0_1024),
         ("unknown", "hold", false),
         (GENERATION, RETRY_LATER, true),
         (RUNNING, RETRY_LATER, false),

@@ -12,7 +12,7 @@ use crate::support::housekeeping::deploy;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
 
-#[suite::test(any_era(D, EPlus))]
+#[suite::test(any_era(V0_2603, StandAlone))]
 async fn a_message_is_not_handed_over_behind_one_without_retries(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [first, second] = send_stream(&db).await;
@@ -41,7 +41,7 @@ async fn a_message_is_not_handed_over_behind_one_without_retries(db: TestDatabas
     }
 }
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(each_era(V0_2603, StandAlone))]
 async fn a_released_cohort_runs_in_order_and_undamaged(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = send_stream::<3>(&db).await;
@@ -55,7 +55,7 @@ async fn a_released_cohort_runs_in_order_and_undamaged(db: TestDatabase) {
         .await;
 
     let mut release = change(&db, &format!("dlq release-cohort {cohort}")).json_output();
-    if db.era() < Era::E {
+    if db.era() < Era::V0_2624 {
         let refused = release.run().expect_status(6);
         assert_eq!(refused.json()["data"][0]["code"], "lossy-recovery");
         release = release.args(["--allow-lossy"]);
@@ -70,7 +70,7 @@ async fn a_released_cohort_runs_in_order_and_undamaged(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn the_scan_leaves_a_replayed_dead_letter_alone(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = send_stream(&db).await;
@@ -88,7 +88,7 @@ async fn the_scan_leaves_a_replayed_dead_letter_alone(db: TestDatabase) {
     assert_eq!(db.scalar::<i32>(status_sql).await, 3);
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox()).await;
@@ -133,7 +133,7 @@ async fn a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed(db: 
     read("check dead-letters detached-letters").expect_status(0);
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn a_dead_letter_that_is_swept_after_its_recovery_is_reported(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = send_stream(&db).await;
@@ -156,7 +156,7 @@ async fn a_dead_letter_that_is_swept_after_its_recovery_is_reported(db: TestData
     assert!(worker.claim(WorkTable::Outbox).await.is_empty());
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn no_change_leaves_a_pending_dead_letter_at_infinity(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = send_stream(&db).await;
@@ -176,7 +176,7 @@ async fn no_change_leaves_a_pending_dead_letter_at_infinity(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(due_sql).await, 1);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_event_that_was_cut_off_its_stream_is_not_appended_again(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [event] = send_stream(&db).await;

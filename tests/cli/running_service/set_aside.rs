@@ -29,7 +29,7 @@ async fn park_long_stream(db: &TestDatabase, flags: &str) -> Vec<Uuid> {
     messages
 }
 
-#[suite::test(quick, era(EPlus))]
+#[suite::test(quick, era(StandAlone))]
 async fn a_park_of_a_long_stream_lets_the_others_run(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -56,7 +56,7 @@ async fn a_park_of_a_long_stream_lets_the_others_run(db: TestDatabase) {
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn followers_return_when_their_head_is_released(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for (table, length) in [(Outbox, 110), (Perspective, 210)] {
@@ -81,7 +81,7 @@ async fn followers_return_when_their_head_is_released(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn followers_return_by_themselves_after_a_timed_park(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = park_long_stream(&db, "").await;
@@ -94,7 +94,7 @@ async fn followers_return_by_themselves_after_a_timed_park(db: TestDatabase) {
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn followers_that_were_left_behind_are_reported(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for flags in ["", " --until +7d"] {
@@ -121,7 +121,7 @@ async fn reschedule_with_sql(db: &TestDatabase, id: Uuid, schedule: &str) {
     db.execute(&sql).await;
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn followers_count_as_left_behind_while_their_head_is_retried(db: TestDatabase) {
     let messages = park_long_stream(&db, "").await;
     reschedule_with_sql(&db, messages[0], "now() + interval '4 minutes'").await;
@@ -133,7 +133,7 @@ async fn followers_count_as_left_behind_while_their_head_is_retried(db: TestData
     assert!(lane.contains("left behind"), "{lane}");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_way_out_of_a_stopped_queue_brings_back_those_left_behind(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let mut messages = park_long_stream(&db, "").await;
@@ -148,7 +148,7 @@ async fn the_way_out_of_a_stopped_queue_brings_back_those_left_behind(db: TestDa
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn two_releases_at_once_leave_nothing_behind(db: TestDatabase) {
     let messages = park_long_stream(&db, "").await;
     change(&db, &format!("park {}", messages[1]))
@@ -170,7 +170,7 @@ async fn two_releases_at_once_leave_nothing_behind(db: TestDatabase) {
     assert_eq!(count_scheduled(&db).await, 0);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_stream_that_is_unparked_in_chunks_does_not_stop_the_queue(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let retrying = Row::outbox()
@@ -197,7 +197,7 @@ async fn a_stream_that_is_unparked_in_chunks_does_not_stop_the_queue(db: TestDat
         .expect_status(0);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_follower_keeps_its_own_schedule(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = park_long_stream(&db, "").await;
@@ -221,7 +221,7 @@ async fn a_follower_keeps_its_own_schedule(db: TestDatabase) {
     assert_eq!(run_all(&mut worker, Outbox).await, messages[10..]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_follower_that_is_set_aside_is_changed_like_any_other(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = park_long_stream(&db, "").await;
@@ -245,7 +245,7 @@ async fn a_follower_that_is_set_aside_is_changed_like_any_other(db: TestDatabase
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_park_goes_on_if_its_followers_cannot_be_set_aside(db: TestDatabase) {
     let messages = queue_up(&db, Outbox, Uuid::now_v7(), LONG, "-50m").await;
     let mut other = db.connect().await;
@@ -266,7 +266,7 @@ async fn a_park_goes_on_if_its_followers_cannot_be_set_aside(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(D, EPlus))]
+#[suite::test(any_era(V0_2603, StandAlone))]
 async fn small_parks_change_nothing_else_until_they_add_up(db: TestDatabase) {
     let mut scheduled = Vec::new();
     for _ in 0..3 {
@@ -278,7 +278,7 @@ async fn small_parks_change_nothing_else_until_they_add_up(db: TestDatabase) {
     assert_eq!(scheduled, [1, 2, 43]);
 }
 
-#[suite::test(any_era(D, EPlus))]
+#[suite::test(any_era(V0_2603, StandAlone))]
 async fn a_replay_behind_a_parked_message_is_set_aside(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -303,7 +303,7 @@ async fn a_replay_behind_a_parked_message_is_set_aside(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_service_without_a_window_needs_nothing_set_aside(db: TestDatabase) {
     park_long_stream(&db, "").await;
     change(&db, "stream set-aside")
@@ -313,7 +313,7 @@ async fn a_service_without_a_window_needs_nothing_set_aside(db: TestDatabase) {
     assert_eq!(count_scheduled(&db).await, 1);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn messages_that_were_set_aside_are_still_late_when_their_time_comes(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     park_long_stream(&db, " --until +10m").await;

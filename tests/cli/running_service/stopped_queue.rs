@@ -32,7 +32,7 @@ const OK: i32 = 0;
 const WARNING: i32 = 1;
 const CRITICAL: i32 = 2;
 
-#[suite::test(quick, era(EPlus))]
+#[suite::test(quick, era(StandAlone))]
 async fn the_screens_lead_out_of_a_stopped_outbox(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -66,7 +66,7 @@ async fn the_screens_lead_out_of_a_stopped_outbox(db: TestDatabase) {
     assert_eq!(ran, [vec![head], followers].concat());
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn projections_can_stop_too(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for _ in 0..2 {
@@ -92,7 +92,7 @@ async fn projections_can_stop_too(db: TestDatabase) {
     assert_eq!(run_all(&mut worker, Perspective).await, [healthy]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_queue_counts_as_stopped_only_on_evidence(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     block(&db, Outbox, Row::outbox().parked(), 199).await;
@@ -129,7 +129,7 @@ async fn a_queue_counts_as_stopped_only_on_evidence(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_service_between_two_batches_has_not_stopped(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
     block(&db, Outbox, Row::outbox().parked(), 210).await;
@@ -152,7 +152,7 @@ async fn a_service_between_two_batches_has_not_stopped(db: TestDatabase) {
     assert_eq!(check_during_claims().await, CRITICAL);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn retries_are_reported_only_if_they_stop_the_queue(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
     let retrying = Row::outbox()
@@ -166,7 +166,7 @@ async fn retries_are_reported_only_if_they_stop_the_queue(db: TestDatabase) {
     assert_eq!(check(&db), CRITICAL);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_stream_park_leaves_a_colleagues_park_standing(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let messages = queue_up(&db, Outbox, stream, 3, "-50m").await;
@@ -199,11 +199,11 @@ async fn a_stream_park_leaves_a_colleagues_park_standing(db: TestDatabase) {
     assert!(released.contains(&messages[1].to_string()), "{released}");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_blocked_message_slows_the_retries_of_dead_letters(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
     for _ in 0..21 {
-        db.insert(DeadLetter::outbox_in_era_e()).await;
+        db.insert(DeadLetter::outbox_since_0_2624()).await;
     }
     let overview = || Whizbang::new(&db).args(["overview"]).run().stdout;
     db.insert(Row::outbox().parked()).await;
@@ -229,7 +229,7 @@ async fn receive_events(db: &TestDatabase, count: usize) -> Uuid {
     ids[0]
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_parked_inbox_event_lets_eight_messages_stop_the_outbox(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut service = LivingService::start(&db).await;
@@ -267,10 +267,10 @@ async fn a_parked_inbox_event_lets_eight_messages_stop_the_outbox(db: TestDataba
     assert!(service.ran.contains(&healthy));
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_parked_inbox_event_slows_the_retries_of_dead_letters(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
-    db.insert(DeadLetter::outbox_in_era_e()).await;
+    db.insert(DeadLetter::outbox_since_0_2624()).await;
     let event = receive_events(&db, 3).await;
     let parked = change(&db, &format!("park {event} --until +2h"))
         .json_output()
@@ -293,7 +293,7 @@ async fn a_parked_inbox_event_slows_the_retries_of_dead_letters(db: TestDatabase
     assert!(!overview().stdout.contains("busy"));
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_inbox_message_without_a_stream_may_never_run(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let streamless = Row::inbox().column("stream_id", Value::Null);
@@ -317,7 +317,7 @@ async fn an_inbox_message_without_a_stream_may_never_run(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_late_command_without_a_stream_is_not_stuck_on_an_older_service(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let streamless = Row::inbox().column("stream_id", Value::Null).at("-1h");

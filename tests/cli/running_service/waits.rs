@@ -34,7 +34,7 @@ async fn an_unparked_message_and_its_follower_are_not_late(db: TestDatabase) {
     Screens::new().add(&run(&db, &format!("message show {head}")));
 }
 
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(each_era(V0_1024, StandAlone))]
 async fn a_replay_keeps_the_applications_schedule_but_no_backoff(db: TestDatabase) {
     let backing_off = Row::outbox().attempts(5).failed(UNREACHABLE);
     for (row, is_kept) in [(backing_off, false), (Row::outbox(), true)] {
@@ -123,7 +123,7 @@ async fn a_rejected_publish_is_not_blamed_on_the_next_message(db: TestDatabase) 
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn leased_followers_are_not_said_to_have_run(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [head, follower] = send_stream(&db).await;

@@ -20,7 +20,7 @@ const NO_EXCHANGE: &str = "RabbitMQ.Client.Exceptions.AlreadyClosedException: Al
     close-reason, initiated by Peer, code=404, text='NOT_FOUND - no exchange', classId=60, \
     methodId=40";
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn every_parked_message_arrives_once_and_in_order(db: TestDatabase) {
     let mut screens = Screens::new();
     let streams = [(); 4].map(|()| Message::events_with_ids([1, 2, 3]));
@@ -90,7 +90,7 @@ async fn queue_rejected(db: &TestDatabase, destinations: &[&str]) -> Vec<Uuid> {
     ids
 }
 
-#[suite::test(each_era(C, S, EPlus))]
+#[suite::test(each_era(V0_1024, V0_4521, StandAlone))]
 async fn a_broker_that_is_half_fixed_loses_nothing(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let alone = queue_rejected(&db, &["orders"]).await;
@@ -128,7 +128,7 @@ async fn a_broker_that_is_half_fixed_loses_nothing(db: TestDatabase) {
     run(&db, "audit verify").expect_status(0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_destination_behind_the_heads_gets_the_next_trial(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut service = LivingService::start(&db).await;
@@ -145,7 +145,7 @@ async fn a_destination_behind_the_heads_gets_the_next_trial(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_trial_that_is_refused_or_only_planned_changes_nothing(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let stream = queue_rejected(&db, &["orders"; 2]).await;
@@ -182,7 +182,7 @@ async fn a_trial_that_is_refused_or_only_planned_changes_nothing(db: TestDatabas
     );
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_dead_command_ahead_of_the_trial_is_replayed_as_suggested(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let stream = Uuid::now_v7();
@@ -209,7 +209,7 @@ async fn a_dead_command_ahead_of_the_trial_is_replayed_as_suggested(db: TestData
     assert_eq!(service.ran, [0, 0, 1].map(|index| messages[index].id));
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_next_shift_finishes_a_trial_once_it_has_left(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let stream = queue_rejected(&db, &["orders"; 2]).await;
@@ -241,7 +241,7 @@ async fn the_next_shift_finishes_a_trial_once_it_has_left(db: TestDatabase) {
     assert_eq!(service.ran.len(), 5);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_park_on_the_screen_of_one_stream_leads_to_the_trial_too(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let long = queue_rejected(&db, &["parcels"; 4]).await;
@@ -253,7 +253,7 @@ async fn the_park_on_the_screen_of_one_stream_leads_to_the_trial_too(db: TestDat
     assert_eq!(run(&db, &explain).next_steps()[0], "unpark --trial");
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn the_way_back_follows_the_park_of_later_failures(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -282,7 +282,7 @@ async fn the_way_back_follows_the_park_of_later_failures(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn an_unpark_warns_once_and_says_when_it_is_due(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -298,7 +298,7 @@ async fn an_unpark_warns_once_and_says_when_it_is_due(db: TestDatabase) {
     screens.add(&unparked);
 }
 
-#[suite::test(any_era(C, S, EPlus))]
+#[suite::test(any_era(V0_1024, V0_4521, StandAlone))]
 async fn a_stream_with_a_colleagues_park_is_left_out(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let behind = queue_rejected(&db, &["orders"; 2]).await;
@@ -330,7 +330,7 @@ async fn a_stream_with_a_colleagues_park_is_left_out(db: TestDatabase) {
     explained.assert_stderr_contains("after the fix, send a trial");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_missing_permission_gets_only_its_own_remedy(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let error = NO_EXCHANGE.replace("404, text='NOT_FOUND - no exchange", "403, text='refused");
@@ -360,7 +360,7 @@ async fn a_missing_permission_gets_only_its_own_remedy(db: TestDatabase) {
     expect_only_permission(&format!("unpark {id} --dry-run"));
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_next_shift_gets_the_steps_too(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let row = Row::outbox().failed(NO_EXCHANGE).scheduled_in("1m");
@@ -376,7 +376,7 @@ async fn the_next_shift_gets_the_steps_too(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn an_old_park_warns_and_refuses_until_it_is_given_up(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let row = Row::outbox().failed(NO_EXCHANGE).parked().at("-21d");
@@ -395,7 +395,7 @@ async fn an_old_park_warns_and_refuses_until_it_is_given_up(db: TestDatabase) {
     run(&db, replay).assert_stderr_contains("5 would be replayed");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn no_step_releases_or_overtakes_a_colleagues_hold(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();

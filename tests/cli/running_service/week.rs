@@ -150,12 +150,12 @@ impl<'d> Week<'d> {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_few_short_flaps_post_nothing(db: TestDatabase) {
     assert_flaps_post_nothing(&db, 4).await;
 }
 
-#[suite::test(full, era(EPlus))]
+#[suite::test(full, era(StandAlone))]
 async fn short_flaps_post_nothing(db: TestDatabase) {
     assert_flaps_post_nothing(&db, 34).await;
 }
@@ -181,12 +181,12 @@ async fn assert_flaps_post_nothing(db: &TestDatabase, flap_count: i64) {
     week.assert_each_event_ran_once();
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_outage_of_ninety_minutes_costs_no_message_its_place(db: TestDatabase) {
     assert_outage_is_survived(&db, 90).await;
 }
 
-#[suite::test(full, era(EPlus))]
+#[suite::test(full, era(StandAlone))]
 async fn an_outage_of_twelve_hours_costs_no_message_its_place_and_posts_a_handful(
     db: TestDatabase,
 ) {
@@ -246,7 +246,7 @@ async fn assert_outage_is_survived(db: &TestDatabase, minutes: i64) -> Vec<Value
 
 #[suite::test]
 async fn a_poison_message_posts_once() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let mut week = Week::start(&db).await;
     let poison = week.send(MessageKind::Event, Uuid::now_v7()).await;
     week.service.rejected.insert(poison.id);
@@ -260,7 +260,7 @@ async fn a_poison_message_posts_once() {
 
 #[suite::test]
 async fn a_database_that_is_down_for_an_hour_posts_once_and_then_an_all_clear() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let mut week = Week::start(&db).await;
     let name = week.db.name().to_owned();
     let limit = |limit: i32| format!("ALTER DATABASE {name} CONNECTION LIMIT {limit}");

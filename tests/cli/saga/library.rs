@@ -181,7 +181,7 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
 
 #[suite::test]
 async fn show_counts_the_items_and_names_what_blocks_them() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     create_tables(&db).await;
     let id = insert_saga(&db, json!(1), "4h").await;
     insert_item(&db, id, json!("Completed"), "4h").await;
@@ -236,7 +236,7 @@ async fn show_counts_the_items_and_names_what_blocks_them() {
 
 #[suite::test]
 async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_configured() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     create_tables(&db).await;
     let ended = insert_saga(&db, json!(3), "1h").await;
     let running = insert_saga(&db, json!(1), "1m").await;
@@ -319,7 +319,7 @@ fn show(db: &TestDatabase, saga: Uuid) -> Value {
 
 #[suite::test]
 async fn a_saga_has_ended_once_it_is_rolled_back_or_its_completion_is_dispatched() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     create_tables(&db).await;
 
     for (fields, claims, state) in [
@@ -370,7 +370,7 @@ async fn a_saga_has_ended_once_it_is_rolled_back_or_its_completion_is_dispatched
 #[suite::test]
 async fn each_kind_of_stuck_saga_gets_advice_that_can_be_followed() {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     create_tables(&db).await;
 
     let abandoned = insert_variant(&db, json!({"Status": 6})).await;
@@ -412,7 +412,7 @@ async fn each_kind_of_stuck_saga_gets_advice_that_can_be_followed() {
 
 #[suite::test]
 async fn a_large_saga_is_not_stuck_before_its_first_tick() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     create_tables(&db).await;
     let saga = insert_variant(&db, json!({"TotalItems": 100_000})).await;
     let tick = Row::outbox().stream(saga).message_type(TICK).at("-1h");
@@ -432,7 +432,7 @@ async fn a_large_saga_is_not_stuck_before_its_first_tick() {
 
 #[suite::test]
 async fn the_registry_names_further_tables_and_a_configured_query_wins() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.execute(
         r#"CREATE TABLE "It's a saga" (id uuid PRIMARY KEY, data jsonb NOT NULL,
              created_at timestamptz, updated_at timestamptz);
@@ -482,7 +482,7 @@ async fn the_registry_names_further_tables_and_a_configured_query_wins() {
 
 #[suite::test]
 async fn unreadable_or_locked_read_models_break_nothing() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(Row::live_instance()).await;
     let (role, url) = db.create_role().await;
     let grant = || {
@@ -549,7 +549,7 @@ async fn unreadable_or_locked_read_models_break_nothing() {
 
 #[suite::test]
 async fn a_saga_whose_claim_may_be_pruned_is_probably_complete_once_its_items_have_ended() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     create_tables(&db).await;
     let mut sagas = Vec::new();
     for (last_item_state, age) in [(3, "2 days"), (1, "2 days"), (3, "2 hours")] {

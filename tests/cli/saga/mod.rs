@@ -72,7 +72,7 @@ pub async fn create_tables(db: &TestDatabase) {
 
 /// A database with the saga tables on the newest schema. Era-specific behaviour has its own tests.
 pub async fn database() -> TestDatabase {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     create_tables(&db).await;
     db
 }

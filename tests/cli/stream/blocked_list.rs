@@ -41,7 +41,7 @@ async fn blocked_streams_come_longest_waiting_first(db: TestDatabase) {
     assert_eq!(data[1]["stalled"], false);
     assert_eq!(data[0]["followers"], 1);
 
-    let by_index = if db.era() >= Era::D {
+    let by_index = if db.era() >= Era::V0_2603 {
         json!(1)
     } else {
         Value::Null

@@ -212,7 +212,7 @@ fn apply_trouble(
         Trouble::FinishedButScheduled => row.processed("-1m").scheduled_in("40m"),
         Trouble::FinishedButParked => row.processed("-1m").parked(),
         Trouble::Published if table == WorkTable::Outbox => row.column("published_at", time("-1m")),
-        Trouble::Coalescing if table == WorkTable::Outbox && era != Era::B => {
+        Trouble::Coalescing if table == WorkTable::Outbox && era != Era::V0_962 => {
             row.scheduled_in("40m").column("coalesce_group", "daily")
         }
         Trouble::StateMissing if table == WorkTable::Inbox => row.without_state(),

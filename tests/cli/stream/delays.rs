@@ -11,7 +11,7 @@ use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 
-#[suite::test(any_era(C, D, EPlus))]
+#[suite::test(any_era(V0_1024, V0_2603, StandAlone))]
 async fn messages_that_are_late_to_be_grouped_are_named(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -47,13 +47,16 @@ async fn a_message_that_starves_the_inbox_is_named(db: TestDatabase) {
         .insert(Row::inbox().column("stream_id", Value::Null).at("-9m"))
         .await;
 
-    if db.era() >= Era::D {
+    if db.era() >= Era::V0_2603 {
         db.execute("UPDATE wh_inbox SET priority = 50; UPDATE wh_inbox_state SET priority = 50")
             .await;
     }
 
     let remedy = format!("promote {hog} --table inbox");
-    assert_eq!(mentioned_by(&db, hog, &remedy), [db.era() >= Era::D; 4]);
+    assert_eq!(
+        mentioned_by(&db, hog, &remedy),
+        [db.era() >= Era::V0_2603; 4]
+    );
 }
 
 /// Adds what `message show` says will happen to the message.
@@ -85,7 +88,7 @@ fn mentioned_by(db: &TestDatabase, message: Uuid, words: &str) -> [bool; 4] {
 
 #[suite::test]
 async fn messages_that_wait_for_their_commit_sequence_are_named() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -118,7 +121,7 @@ async fn messages_that_wait_for_their_commit_sequence_are_named() {
 #[suite::test]
 async fn partitions_without_a_live_owner_are_named() {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let live = db.insert(Row::live_instance()).await;
     db.execute(&format!(
         "INSERT INTO orders_svc.wh_partition_ownership

@@ -83,7 +83,7 @@ fn assert_audit_log_is_intact(db: &TestDatabase) {
         .expect_status(0);
 }
 
-#[suite::test(quick, era(EPlus))]
+#[suite::test(quick, era(StandAlone))]
 async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatabase) {
     let purged = insert_stream_with_secret(&db, "Lovelace").await;
     let _ = insert_stream_with_secret(&db, "Babbage").await;
@@ -112,7 +112,7 @@ async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatab
     assert_eq!(again.json()["data"][0]["code"], "erased");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_stream_that_was_not_purged_is_not_erased(db: TestDatabase) {
     let stream = insert_stream_with_secret(&db, "Lovelace").await;
 
@@ -132,7 +132,7 @@ async fn a_stream_that_was_not_purged_is_not_erased(db: TestDatabase) {
     assert_eq!(count_copies(&db, "Lovelace").await, 4);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_erasure_can_be_planned(db: TestDatabase) {
     let stream = insert_stream_with_secret(&db, "Lovelace").await;
     purge_stream(&db, stream).await;
@@ -147,7 +147,7 @@ async fn an_erasure_can_be_planned(db: TestDatabase) {
 
 #[suite::test]
 async fn an_import_is_erased_with_the_stream_that_its_envelope_names() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let [message] = Message::events();
     let letter = message
         .import(
@@ -181,7 +181,7 @@ async fn purge_stream_with_old_copies(db: &TestDatabase) -> Uuid {
     purged
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn old_copies_in_public_are_erased_too(db: TestDatabase) {
     purge_stream_with_old_copies(&db).await;
     // An earlier version has left nothing but the copies.
@@ -203,7 +203,7 @@ async fn old_copies_in_public_are_erased_too(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(COUNT_OLD_COPIES).await, 3);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_table_that_another_service_uses_keeps_its_rows(db: TestDatabase) {
     let purged = purge_stream_with_old_copies(&db).await.to_string();
     let copy: Uuid = db

@@ -18,7 +18,7 @@ const AT_MOST_ONCE: i32 = 1;
 
 /// Facts §4: one waiting message without a stream and with an interactive priority starves the
 /// others.
-#[suite::test(any_era(D, S, EPlus))]
+#[suite::test(any_era(V0_2603, V0_4521, StandAlone))]
 async fn a_message_that_starves_the_inbox_is_named_with_its_remedy(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let other = db.insert(Row::inbox()).await.to_string();
@@ -97,7 +97,7 @@ async fn an_inbox_runs_past_a_parked_row(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn an_inbox_row_without_state_is_never_claimed_until_retried(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -118,7 +118,7 @@ async fn an_inbox_row_without_state_is_never_claimed_until_retried(db: TestDatab
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, id_set([id]));
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let id = db

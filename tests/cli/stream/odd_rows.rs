@@ -71,7 +71,7 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
     assert!(streams("blocked", "order.no=none").is_empty());
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn the_where_flag_says_when_it_hits_its_limit(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db

@@ -243,10 +243,10 @@ async fn a_row_without_stream_is_never_blocked(db: TestDatabase) {
 
 /// A row that waits to be coalesced blocks its followers in era C, but not from era D on (facts
 /// §6.16).
-#[suite::test(each_era(C, D))]
+#[suite::test(each_era(V0_1024, V0_2603))]
 async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D]);
-    let blocks = db.era() == Era::C;
+    let mut screens = Screens::changing_in(&[Era::V0_2603]);
+    let blocks = db.era() == Era::V0_1024;
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     let row = Row::outbox()
@@ -304,7 +304,7 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn the_head_is_shown_even_when_counting_runs_into_its_limit(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();

@@ -122,7 +122,7 @@ async fn a_finished_projection_row_with_a_later_schedule_blocks(db: TestDatabase
 }
 
 // Newer services ignore an owner that isn't live.
-#[suite::test(any_era(B, C, D))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn a_dead_owner_keeps_its_projections(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -230,7 +230,7 @@ async fn a_projection_without_partition_is_never_claimed(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_item_without_partition_is_listed_if_its_owner_is_gone(db: TestDatabase) {
     db.execute("ALTER TABLE wh_perspective_events ALTER COLUMN partition_number DROP NOT NULL")
         .await;

@@ -15,7 +15,7 @@ fn diagnose(db: &TestDatabase, id: Uuid) -> Value {
     Whizbang::new(db).args(args).run().json()["data"][0].clone()
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_grouped_row_no_longer_blocks_its_stream(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(Row::live_instance()).await;
@@ -30,7 +30,7 @@ async fn a_grouped_row_no_longer_blocks_its_stream(db: TestDatabase) {
     assert_ne!(diagnose(&db, stream)["state"], "blocked");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn an_inbox_row_without_a_stream_no_longer_runs(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;

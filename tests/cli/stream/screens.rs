@@ -56,7 +56,7 @@ async fn insert_retrying_stream(db: &TestDatabase, attempts: i32) -> Uuid {
     stream
 }
 
-#[suite::test(quick, era(C))]
+#[suite::test(quick, era(V0_1024))]
 async fn the_list_leads_to_the_stuck_stream_and_its_remedies(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -80,7 +80,7 @@ async fn the_list_leads_to_the_stuck_stream_and_its_remedies(db: TestDatabase) {
     screens.add(&on_terminal(&db, &format!("stream blocked {retrying}")));
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_stuck_order_is_found_listed_and_traced(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -99,7 +99,7 @@ async fn a_stuck_order_is_found_listed_and_traced(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn an_id_that_is_only_in_the_event_store_stays_whole(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;

@@ -22,7 +22,7 @@ async fn reader(db: &TestDatabase) -> Whizbang {
 
 #[suite::test]
 async fn a_park_is_neither_denied_nor_overruled() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-2h")).await;
     db.insert(Row::outbox().stream(stream).at("-1h")).await;
@@ -41,7 +41,7 @@ async fn a_park_is_neither_denied_nor_overruled() {
     );
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn a_status_that_needs_the_audit_log_does_not_match_nothing(db: TestDatabase) {
     for command in ["list", "groups", "histogram"] {
         let refused = reader(&db)

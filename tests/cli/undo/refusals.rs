@@ -114,7 +114,7 @@ async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
 
 #[suite::test(each_era)]
 async fn a_row_that_a_worker_touched_stays_in_its_table(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::S]);
+    let mut screens = Screens::changing_in(&[Era::V0_4521]);
     let mut worker = Worker::start(&db).await;
     for table in message_tables(&db) {
         let letter = db.insert(table.dead_letter().at("-1h")).await.to_string();

@@ -61,7 +61,7 @@ async fn assert_undo_restores_despite(
         .expect_status(0);
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     let steps: [&[&str]; 6] = [
@@ -97,7 +97,7 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
         }
     }
 
-    if db.era() >= Era::D {
+    if db.era() >= Era::V0_2603 {
         let stateless = db
             .insert(Row::inbox().at("-8d").without_state())
             .await
@@ -106,7 +106,7 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
     }
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
     let message = db.insert(Row::inbox()).await;
     db.execute("DELETE FROM wh_message_deduplication").await;
@@ -234,9 +234,9 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
     .await;
 }
 
-#[suite::test(each_era(C, S))]
+#[suite::test(each_era(V0_1024, V0_4521))]
 async fn an_undone_replay_returns_on_hold_only_if_the_retry_is_a_hazard(db: TestDatabase) {
-    let (harmless, hazardous) = if db.era() == Era::C {
+    let (harmless, hazardous) = if db.era() == Era::V0_1024 {
         // The retry damages messages, but not the items of a projection.
         let stream = Uuid::now_v7();
         let event = db.insert(Row::stored_event(stream, 1)).await;
@@ -245,7 +245,7 @@ async fn an_undone_replay_returns_on_hold_only_if_the_retry_is_a_hazard(db: Test
         (item, DeadLetter::outbox_without_stream())
     } else {
         // Only a message with a stream has a question of order.
-        let letter = DeadLetter::outbox_in_era_e;
+        let letter = DeadLetter::outbox_since_0_2624;
         (letter().stream(Uuid::nil()), letter())
     };
     let due = || {
@@ -286,7 +286,7 @@ async fn an_undone_replay_returns_on_hold_only_if_the_retry_is_a_hazard(db: Test
     replay_as("ada").expect_status(0);
 }
 
-#[suite::test(each_era(C, S))]
+#[suite::test(each_era(V0_1024, V0_4521))]
 async fn an_undone_replay_leaves_no_superseded_dead_letter_to_a_hazardous_retry(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = |at| DeadLetter::outbox().source(message).at(at);
@@ -300,7 +300,7 @@ async fn an_undone_replay_leaves_no_superseded_dead_letter_to_a_hazardous_retry(
     assert_eq!(db.scalar::<i64>(due_sql).await, 0);
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
     let pending = db.insert(DeadLetter::outbox()).await.to_string();
     let held = db.insert(DeadLetter::outbox().on_hold()).await.to_string();
@@ -342,7 +342,7 @@ async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
     const PENDING: i32 = 0;
     const RECOVERING: i32 = 1;
@@ -360,7 +360,7 @@ async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
 
         // From era E on, a recovering dead letter is not swept, because its message is already
         // requeued.
-        let status = if db.era() < Era::E {
+        let status = if db.era() < Era::V0_2624 {
             RECOVERING
         } else {
             PENDING
@@ -413,7 +413,7 @@ async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
     assert_undo_restores_with(&db, &[&args[..], &OVERRIDES[..]].concat(), BODY).await;
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
     for table in WorkTable::ALL {
         db.insert(table.dead_letter().at("-1h")).await;

@@ -36,7 +36,7 @@ async fn browsing_changes_and_records_nothing(db: TestDatabase) {
 
 #[suite::test(quick)]
 async fn a_key_runs_the_command_in_a_dialog_and_can_be_undone() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     insert_blocked_stream(&db).await;
     let mut screen = open_screen(&db, &["--actor", "ada"]);
     screen.select_problem("Stuck streams");
@@ -72,7 +72,7 @@ async fn a_key_runs_the_command_in_a_dialog_and_can_be_undone() {
     );
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_key_that_its_command_would_refuse_is_not_offered(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     db.insert(DeadLetter::outbox().given_up()).await;
@@ -90,7 +90,7 @@ async fn a_key_that_its_command_would_refuse_is_not_offered(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(OPERATION_COUNT_SQL).await, 0);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn in_production_the_dialog_has_the_same_guards_as_the_prompt(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let id = db.insert(DeadLetter::outbox().needs_decision()).await;
@@ -119,7 +119,7 @@ async fn in_production_the_dialog_has_the_same_guards_as_the_prompt(db: TestData
     audit.run().assert_stdout_contains("granted_at_prompt");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_typed_command_prints_into_a_dialog_unless_the_screen_is_read_only(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let file = tempfile::NamedTempFile::new().unwrap();
@@ -146,7 +146,7 @@ async fn a_typed_command_prints_into_a_dialog_unless_the_screen_is_read_only(db:
     assert_eq!(std::fs::read_to_string(&file).unwrap(), "precious");
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_dead_letter_on_hold_shows_why_before_any_key_is_pressed(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let id = db.insert(DeadLetter::outbox().needs_decision()).await;

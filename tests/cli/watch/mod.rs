@@ -28,7 +28,7 @@ pub fn open_screen(db: &TestDatabase, extra_args: &[&str]) -> TriageScreen {
     TriageScreen::open(Whizbang::new(db).args(extra_args))
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_group_has_the_same_mark_as_in_dlq_groups(db: TestDatabase) {
     let timeout = "TimeoutException: the carrier did not answer";
     db.insert(Row::live_instance()).await;

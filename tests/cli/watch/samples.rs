@@ -61,7 +61,7 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
     assert_eq!(first["operations"], json!([]));
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn without_a_terminal_watch_can_only_print_samples(db: TestDatabase) {
     let mut screens = Screens::new();
 

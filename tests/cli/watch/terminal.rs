@@ -27,7 +27,7 @@ fn assert_terminal_is_restored(output: &Output) {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn the_screen_follows_what_happens(db: TestDatabase) {
     let screen = open_screen(&db, &[]);
     screen.resize(40, 120);
@@ -39,7 +39,7 @@ async fn the_screen_follows_what_happens(db: TestDatabase) {
     assert_terminal_is_restored(&screen.quit());
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn the_terminal_is_restored_on_every_exit(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let mut screen = open_screen(&db, &[]);
@@ -63,7 +63,7 @@ async fn the_terminal_is_restored_on_every_exit(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 2);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_signal_does_not_hide_what_was_changed(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let mut screen = open_screen(&db, &[]);
@@ -79,7 +79,7 @@ async fn a_signal_does_not_hide_what_was_changed(db: TestDatabase) {
     assert!(summary.contains("whizbang audit show"), "{summary}");
 }
 
-#[suite::test(quick, era(C))]
+#[suite::test(quick, era(V0_1024))]
 async fn pasted_text_is_not_taken_for_keys(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let mut screen = open_screen(&db, &[]);
@@ -92,7 +92,7 @@ async fn pasted_text_is_not_taken_for_keys(db: TestDatabase) {
     assert!(screen.quit().stdout.contains("\u{1b}]52;c;"));
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn keys_work_while_the_database_is_slow(db: TestDatabase) {
     insert_blocked_stream(&db).await;
     let mut screen = open_screen(&db, &["--lock-timeout", "1h", "--statement-timeout", "1h"]);
@@ -120,7 +120,7 @@ async fn keys_work_while_the_database_is_slow(db: TestDatabase) {
 
 #[suite::test]
 async fn a_server_that_goes_away_is_reported_on_the_screen() {
-    let db = TestDatabase::on_private_server(Era::C).await;
+    let db = TestDatabase::on_private_server(Era::V0_1024).await;
     let screen = open_screen(&db, &[]);
 
     db.cluster().stop();

@@ -22,7 +22,10 @@ use crate::support::seeds::{generate, seeds};
 /// The number of scenarios for each era. It is small because most steps start a process.
 const RUNS: u64 = 4;
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn requeued_messages_arrive_in_order_and_whole(db: TestDatabase) {
     let mut checked_count = 0;
     for seed in seeds(RUNS) {
@@ -36,7 +39,10 @@ async fn requeued_messages_arrive_in_order_and_whole(db: TestDatabase) {
 }
 
 /// Covers what random runs rarely hit: the head of a stream returns while the rest is ready to run.
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_claim_in_the_middle_of_a_change_overtakes_nothing(db: TestDatabase) {
     let worker = WorkerTiming::BeforeCommit;
     let promote_head = Step::Promote {
@@ -69,7 +75,10 @@ async fn a_claim_in_the_middle_of_a_change_overtakes_nothing(db: TestDatabase) {
 }
 
 /// Covers a whole stream that dies, and returns in one transaction or one message at a time.
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_dead_stream_returns_in_its_order(db: TestDatabase) {
     let all_die = Step::Work {
         fatal: [true; MESSAGES],

@@ -9,7 +9,10 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_scheduled_row_blocks_its_stream(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
@@ -24,7 +27,10 @@ async fn a_scheduled_row_blocks_its_stream(db: TestDatabase) {
     assert_eq!(scene.claim(WorkTable::Outbox).await, [2, 3]);
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let at = time("-5m");
@@ -37,7 +43,10 @@ async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     assert_eq!(scene.claim(WorkTable::Outbox).await, [2, 3]);
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn nothing_blocks_an_inbox_row(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene.add(scene.next_row(WorkTable::Inbox).parked()).await;
@@ -47,7 +56,10 @@ async fn nothing_blocks_an_inbox_row(db: TestDatabase) {
     assert_eq!(scene.claim(WorkTable::Inbox).await, [2, 3]);
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_scheduled_item_blocks_only_its_projection(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let second = Uuid::now_v7();
@@ -66,7 +78,10 @@ async fn a_scheduled_item_blocks_only_its_projection(db: TestDatabase) {
     assert_eq!(scene.claim(WorkTable::Perspective).await, [3]);
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_finished_item_that_is_scheduled_blocks_the_next(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
@@ -83,7 +98,10 @@ async fn a_finished_item_that_is_scheduled_blocks_the_next(db: TestDatabase) {
     assert_eq!(scene.claim(WorkTable::Perspective).await, NOTHING);
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn the_first_failure_waits_a_minute(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     assert_eq!(scene.claim(WorkTable::Outbox).await, [1]);
@@ -106,7 +124,10 @@ async fn the_first_failure_waits_a_minute(db: TestDatabase) {
     assert_eq!(row, json!([1, 32769, "00:01:00"]));
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn an_inbox_row_without_stream_waits_for_the_streams_of_others_from_d_on(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
@@ -122,17 +143,20 @@ async fn an_inbox_row_without_stream_waits_for_the_streams_of_others_from_d_on(d
     let owned = Row::active_stream(Uuid::now_v7(), Some(other)).column("lease_expiry", time("5m"));
     scene.db.insert(owned).await;
 
-    let waits = scene.era() >= Era::D;
+    let waits = scene.era() >= Era::V0_2603;
     assert_eq!(
         scene.claim(WorkTable::Inbox).await,
         if waits { vec![2] } else { vec![1, 2] }
     );
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn an_urgent_inbox_row_without_stream_stops_the_inbox_from_d_on(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
-    let stops = scene.era() >= Era::D;
+    let stops = scene.era() >= Era::V0_2603;
     let urgent = scene
         .next_row(WorkTable::Inbox)
         .column("stream_id", Value::Null);
@@ -156,7 +180,7 @@ async fn an_urgent_inbox_row_without_stream_stops_the_inbox_from_d_on(db: TestDa
     );
 }
 
-#[suite::test(quick, each_era(D, E, S, EPlus))]
+#[suite::test(quick, each_era(V0_2603, V0_2624, V0_4521, StandAlone))]
 async fn an_inbox_row_without_state_is_lost_when_it_is_moved(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let id = scene
@@ -172,7 +196,10 @@ async fn an_inbox_row_without_state_is_lost_when_it_is_moved(db: TestDatabase) {
     assert_eq!(scene.count_due().await, 0);
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn maintenance_deletes_what_is_parked_in_the_inbox(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
@@ -188,7 +215,7 @@ async fn maintenance_deletes_what_is_parked_in_the_inbox(db: TestDatabase) {
     assert_eq!(scene.numbers(&[left]), [2]);
 }
 
-#[suite::test(quick, era(EPlus))]
+#[suite::test(quick, era(StandAlone))]
 async fn a_row_without_position_comes_last(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene

@@ -92,7 +92,7 @@ impl Scene {
     }
 }
 
-#[suite::test(quick, each_era(E, S))]
+#[suite::test(quick, each_era(V0_2624, V0_4521))]
 async fn received_events_are_stored_and_fetched_by_id(db: TestDatabase) {
     let workers = install_worker_functions(&db).await;
     let scene = Scene::received(db, &Message::events_with_ids([3, 2, 1]), None).await;
@@ -102,7 +102,7 @@ async fn received_events_are_stored_and_fetched_by_id(db: TestDatabase) {
     assert_eq!(scene.fetched_by(&fetch).await, [3, 2, 1]);
 }
 
-#[suite::test(quick, each_era(E, S))]
+#[suite::test(quick, each_era(V0_2624, V0_4521))]
 async fn a_waiting_event_shows_only_a_lease_and_later_a_crash(db: TestDatabase) {
     let waiting = "message_id FROM wh_inbox_state WHERE lease_expiry > now() AND attempts = 0";
     let mut scene = Scene::received(db, &Message::events_with_ids([2, 1, 3]), Some(1)).await;
@@ -128,19 +128,19 @@ async fn a_waiting_event_shows_only_a_lease_and_later_a_crash(db: TestDatabase) 
     assert_eq!(scene.select(with_error).await, [3]);
 }
 
-#[suite::test(quick, each_era(E, S))]
+#[suite::test(quick, each_era(V0_2624, V0_4521))]
 async fn a_parked_event_that_arrived_last_blocks_nothing(db: TestDatabase) {
     let scene = Scene::received(db, &Message::events_with_ids([2, 1]), Some(2)).await;
     assert_eq!(scene.stored().await, [1]);
 }
 
-#[suite::test(quick, each_era(E, S))]
+#[suite::test(quick, each_era(V0_2624, V0_4521))]
 async fn a_parked_event_blocks_an_earlier_one_once_a_later_one_is_claimed(db: TestDatabase) {
     let scene = Scene::received(db, &Message::events_with_ids([2, 1, 3]), Some(2)).await;
     assert_eq!(scene.stored().await, NOTHING);
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn the_events_of_one_call_are_stored_and_released_by_id(db: TestDatabase) {
     let mut scene = Scene::emitted(db, &Message::events_with_ids([3, 2, 1]), None).await;
     assert_eq!(scene.stored().await, [3, 2, 1]);
@@ -157,7 +157,7 @@ async fn the_events_of_one_call_are_stored_and_released_by_id(db: TestDatabase) 
     assert_eq!(scene.select(leased).await, [3]);
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn a_terminal_event_with_a_lower_id_refuses_an_earlier_one(db: TestDatabase) {
     let scene = Scene::emitted(db, &Message::events_with_ids([2, 1]), Some(2)).await;
 
@@ -176,7 +176,7 @@ async fn send_in_three_calls(db: &TestDatabase) -> [Message; 3] {
     messages
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn the_outbox_is_fetched_by_sequence_and_continued_by_id(db: TestDatabase) {
     let workers = install_worker_functions(&db).await;
     let messages = send_in_three_calls(&db).await;
@@ -195,7 +195,7 @@ async fn the_outbox_is_fetched_by_sequence_and_continued_by_id(db: TestDatabase)
     assert_eq!(scene.select(&continued).await, [1]);
 }
 
-#[suite::test(quick, each_era(E, S))]
+#[suite::test(quick, each_era(V0_2624, V0_4521))]
 async fn the_worker_sends_by_id(db: TestDatabase) {
     let [first, second, third] = send_in_three_calls(&db).await;
     let mut service = LivingService::start(&db).await;
@@ -205,7 +205,7 @@ async fn the_worker_sends_by_id(db: TestDatabase) {
     assert_eq!(service.ran, [third.id, second.id, first.id]);
 }
 
-#[suite::test(quick, each_era(E, S))]
+#[suite::test(quick, each_era(V0_2624, V0_4521))]
 async fn a_newer_item_with_a_lower_id_is_late_and_keeps_the_old_rewinds_time(db: TestDatabase) {
     let [first, second] = Message::events_with_ids([2, 1]);
     let scene = Scene::new(db).await;
@@ -217,7 +217,7 @@ async fn a_newer_item_with_a_lower_id_is_late_and_keeps_the_old_rewinds_time(db:
     assert_eq!(scene.db.scalar::<i32>(days).await, 20);
 }
 
-#[suite::test(quick, each_era(E, S))]
+#[suite::test(quick, each_era(V0_2624, V0_4521))]
 async fn an_older_item_with_a_higher_id_is_not_late(db: TestDatabase) {
     let [first, second] = Message::events_with_ids([2, 1]);
     assert_eq!(Scene::new(db).await.store_item(&second, &first).await, 2);

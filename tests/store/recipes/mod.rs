@@ -78,7 +78,7 @@ impl Scene {
 
     /// The numbers of the outbox rows in the order of the stream.
     async fn outbox_order(&self) -> Vec<usize> {
-        let place = if self.era() == Era::EPlus {
+        let place = if self.era() == Era::StandAlone {
             "emission_position"
         } else {
             "created_at"

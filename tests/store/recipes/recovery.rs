@@ -9,7 +9,10 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_dead_letter_is_due_at_once_and_comes_back(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
@@ -23,7 +26,7 @@ async fn a_dead_letter_is_due_at_once_and_comes_back(db: TestDatabase) {
 
     let after = scene.fetch_only_row(WorkTable::Outbox).await;
     let partition = "SELECT partition_number = compute_partition(stream_id) FROM wh_outbox";
-    if scene.era() >= Era::E {
+    if scene.era() >= Era::V0_2624 {
         assert_eq!(after, before);
         assert!(scene.db.scalar::<bool>(partition).await);
         assert_eq!(scene.fetch_status_and_disposition(letter).await, (1, 0));
@@ -41,7 +44,10 @@ async fn a_dead_letter_is_due_at_once_and_comes_back(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_message_that_is_already_queued_is_not_inserted_again(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -50,7 +56,7 @@ async fn a_message_that_is_already_queued_is_not_inserted_again(db: TestDatabase
         .insert(scene.next_row(WorkTable::Outbox).id(scene.rows[0]))
         .await;
 
-    let is_era_e_or_later = scene.era() >= Era::E;
+    let is_era_e_or_later = scene.era() >= Era::V0_2624;
     assert_eq!(scene.recover(letter).await, Ok(!is_era_e_or_later));
     assert_eq!(
         scene.fetch_status_and_disposition(letter).await,
@@ -59,12 +65,15 @@ async fn a_message_that_is_already_queued_is_not_inserted_again(db: TestDatabase
     assert_eq!(scene.count_rows(WorkTable::Outbox).await, 1);
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn an_inbox_message_comes_back_through_its_function_until_d(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Inbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Inbox, 1).await;
 
-    if scene.era() >= Era::E {
+    if scene.era() >= Era::V0_2624 {
         assert_eq!(scene.recover(letter).await, Ok(false));
         assert_eq!(scene.count_rows(WorkTable::Inbox).await, 0);
         assert_eq!(scene.fetch_status_and_disposition(letter).await, (0, 0));
@@ -77,7 +86,10 @@ async fn an_inbox_message_comes_back_through_its_function_until_d(db: TestDataba
     }
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn an_item_that_was_made_again_does_not_come_back(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let event = Uuid::now_v7();
@@ -91,14 +103,14 @@ async fn an_item_that_was_made_again_does_not_come_back(db: TestDatabase) {
         .insert(scene.next_row(WorkTable::Perspective).event(event))
         .await;
 
-    let answer = if scene.era() >= Era::E {
+    let answer = if scene.era() >= Era::V0_2624 {
         Ok(false)
     } else {
         Err("23505".to_owned())
     };
     assert_eq!(scene.recover(letter).await, answer);
 
-    if scene.era() >= Era::E {
+    if scene.era() >= Era::V0_2624 {
         // The row is not recovered even if its event is stored.
         scene
             .db
@@ -115,7 +127,10 @@ async fn an_item_that_was_made_again_does_not_come_back(db: TestDatabase) {
     assert_eq!(scene.count_rows(WorkTable::Perspective).await, 1);
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_recovered_message_goes_to_the_end_of_its_stream(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 3).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -124,7 +139,10 @@ async fn a_recovered_message_goes_to_the_end_of_its_stream(db: TestDatabase) {
     assert_eq!(scene.outbox_order().await, [2, 3, 1]);
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_held_dead_letter_has_to_be_scheduled_first(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -144,7 +162,10 @@ async fn a_held_dead_letter_has_to_be_scheduled_first(db: TestDatabase) {
     assert_eq!(scene.recover(letter).await, Ok(true));
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn the_next_build_releases_held_dead_letters_until_c(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -159,11 +180,14 @@ async fn the_next_build_releases_held_dead_letters_until_c(db: TestDatabase) {
 
     assert_eq!(
         scene.fetch_status_and_disposition(letter).await,
-        (if scene.era() >= Era::D { 2 } else { 0 }, 0)
+        (if scene.era() >= Era::V0_2603 { 2 } else { 0 }, 0)
     );
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_disposition_stops_the_fetch_but_not_a_direct_recovery(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -176,7 +200,10 @@ async fn a_disposition_stops_the_fetch_but_not_a_direct_recovery(db: TestDatabas
     assert_eq!(scene.recover(letter).await, Ok(true));
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let old = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -185,7 +212,7 @@ async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestData
     let new = scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(
         scene.fetch_status_and_disposition(old).await,
-        if scene.era() >= Era::E {
+        if scene.era() >= Era::V0_2624 {
             (2, 2)
         } else {
             (3, 0)
@@ -194,7 +221,7 @@ async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestData
     assert_eq!(scene.fetch_status_and_disposition(new).await, (0, 0));
 
     // Era B starts over, and later eras count the failed recovery.
-    let counted = scene.era() >= Era::C;
+    let counted = scene.era() >= Era::V0_1024;
     let attempts: i32 = scene
         .db
         .scalar(&format!(
@@ -204,7 +231,10 @@ async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestData
     assert_eq!(attempts, i32::from(counted));
 }
 
-#[suite::test(quick, each_era(B, C, D, E, S, EPlus))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+)]
 async fn a_message_that_must_run_only_once_comes_back_parked_from_e_on(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
@@ -220,7 +250,7 @@ async fn a_message_that_must_run_only_once_comes_back_parked_from_e_on(db: TestD
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(scene.recover(letter).await, Ok(true));
 
-    let is_era_e_or_later = scene.era() >= Era::E;
+    let is_era_e_or_later = scene.era() >= Era::V0_2624;
     assert_eq!(
         scene.claim(WorkTable::Outbox).await,
         if is_era_e_or_later {
@@ -237,7 +267,7 @@ async fn a_message_that_must_run_only_once_comes_back_parked_from_e_on(db: TestD
     );
 }
 
-#[suite::test(quick, era(EPlus))]
+#[suite::test(quick, era(StandAlone))]
 async fn a_recovered_message_can_be_given_its_place(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 4).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 2).await;

@@ -217,7 +217,7 @@ async fn reason_and_ticket_of_the_incident_come_from_the_environment(db: TestDat
     assert_eq!(recorded, ("outage 12".to_owned(), "OPS-12".to_owned()));
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn control_characters_and_nul_are_refused(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = insert_waiting_row(&db).await;

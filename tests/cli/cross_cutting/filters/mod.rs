@@ -315,7 +315,7 @@ fn list_poison(db: &TestDatabase, filter: &[&str]) -> Vec<Value> {
 }
 
 /// An inbox row without a state row is never claimed, and `retry` repairs it.
-#[suite::test(any_era(D, S, EPlus))]
+#[suite::test(any_era(V0_2603, V0_4521, StandAlone))]
 async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let lost = || {
@@ -483,7 +483,7 @@ async fn a_plan_counts_each_error_however_often_it_comes_again(db: TestDatabase)
     assert_eq!(counts(lines, "value"), groups);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn an_empty_list_does_not_deny_that_its_stream_exists(db: TestDatabase) {
     let stream = Uuid::now_v7().to_string();
     db.insert(DeadLetter::outbox().column("stream_id", stream.as_str()))

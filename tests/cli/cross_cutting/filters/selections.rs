@@ -12,7 +12,7 @@ use crate::support::screens::Screens;
 
 /// Counts the work rows whose type or projection is `Sel.*` and that meet `condition`.
 async fn count_selected_rows(db: &TestDatabase, condition: &str) -> i64 {
-    let inbox = if db.era() >= Era::D {
+    let inbox = if db.era() >= Era::V0_2603 {
         "wh_inbox AS i JOIN wh_inbox_state USING (message_id)"
     } else {
         "wh_inbox"
@@ -51,7 +51,7 @@ fn plan_and_apply(db: &TestDatabase, args: &[&str]) -> Output {
 #[suite::test(each_era)]
 async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
     fill_work_rows(&db).await;
-    if db.era() >= Era::S {
+    if db.era() >= Era::V0_4521 {
         // `park` refuses an inbox row that the service's maintenance would dead-letter.
         db.execute("UPDATE wh_inbox_state SET attempts = least(attempts, 3)")
             .await;
@@ -138,7 +138,7 @@ async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDa
     }
 
     let parked = async |db: &TestDatabase| -> (i64, i64) {
-        let inbox = if db.era() >= Era::D {
+        let inbox = if db.era() >= Era::V0_2603 {
             "wh_inbox_state"
         } else {
             "wh_inbox"

@@ -23,8 +23,8 @@ struct Shop {
 
 impl Shop {
     async fn new() -> Self {
-        let orders = TestDatabase::new(Era::C).await;
-        let payments = TestDatabase::new(Era::EPlus).await;
+        let orders = TestDatabase::new(Era::V0_1024).await;
+        let payments = TestDatabase::new(Era::StandAlone).await;
         for db in [&orders, &payments] {
             db.insert(Row::live_instance()).await;
         }

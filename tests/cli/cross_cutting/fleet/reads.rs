@@ -332,7 +332,7 @@ async fn each_verdict_of_a_report_names_its_profile() {
     }
 }
 
-#[suite::test(era(B))]
+#[suite::test(era(V0_962))]
 async fn a_table_that_two_services_share_counts_once(db: TestDatabase) {
     add_billing_service(&db).await;
     for _ in 0..3 {

@@ -64,7 +64,7 @@ async fn a_filter_says_what_it_leaves_out_and_an_id_what_it_overrides(db: TestDa
     }
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn a_release_asks_separately_about_other_peoples(db: TestDatabase) {
     for (postpone, release, still_postponed) in [
         (
@@ -102,7 +102,7 @@ async fn a_release_asks_separately_about_other_peoples(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn a_sweep_and_a_stored_plan_respect_a_retry_time(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     let row = db.insert(Row::outbox().failed("timeout")).await;
@@ -275,7 +275,7 @@ async fn a_hold_covers_a_promotion_until_its_holder_ends_it(db: TestDatabase) {
     assert_eq!(count_queued(&db).await, 1);
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn an_unhold_ends_what_it_covers_if_that_is_asked_for_or_ones_own(db: TestDatabase) {
     for (decider, unholder, unhold) in [
         (COLLEAGUE, ME, "ID --include-postponed"),
@@ -295,7 +295,7 @@ async fn an_unhold_ends_what_it_covers_if_that_is_asked_for_or_ones_own(db: Test
     }
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn an_unhold_does_not_let_a_follower_overtake_what_it_restores(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = |age| DeadLetter::outbox().stream(stream).at(age);
@@ -431,7 +431,7 @@ async fn a_stored_unhold_restores_a_decision_whoever_applies_it(db: TestDatabase
     give_up.assert_stderr_contains("maria has held until the next deploy");
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn a_retry_time_that_an_unhold_keeps_is_still_respected(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox_without_stream()).await;
     change(
@@ -496,7 +496,7 @@ async fn a_stored_plan_skips_a_dead_letter_that_was_held_with_sql_since(db: Test
     }
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn a_stored_plan_respects_a_later_decision_below_the_planners_own(db: TestDatabase) {
     let row = db.insert(Row::outbox().failed("timeout")).await;
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;

@@ -175,7 +175,7 @@ async fn of_queued_messages(db: TestDatabase) {
     QUEUED.check(&db, People::WithOwnNames).await;
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn of_dead_letters(db: TestDatabase) {
     DEAD.check(&db, People::WithOwnNames).await;
 }
@@ -185,7 +185,7 @@ async fn of_queued_messages_with_a_shared_login(db: TestDatabase) {
     QUEUED.check(&db, People::WithOwnRoles).await;
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn of_dead_letters_with_a_shared_login(db: TestDatabase) {
     DEAD.check(&db, People::WithOwnRoles).await;
 }

@@ -87,7 +87,7 @@ async fn a_plan_by_filter_skips_what_its_planner_has_held_since(db: TestDatabase
     assert_eq!(count_queued(&db).await, 0);
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn each_persons_hold_outlasts_the_others(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox_without_stream()).await;
     let people = [ME, COLLEAGUE, "noor"];
@@ -139,7 +139,7 @@ async fn each_persons_park_outlasts_the_others(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn a_stop_without_a_record_outlasts_ones_own(db: TestDatabase) {
     let row = db.insert(Row::outbox().parked()).await;
     db.insert(DeadLetter::outbox_without_stream().on_hold())
@@ -161,7 +161,7 @@ async fn a_stop_without_a_record_outlasts_ones_own(db: TestDatabase) {
     assert_eq!(states(&db).await, "0/0");
 }
 
-#[suite::test(each_era(C, S))]
+#[suite::test(each_era(V0_1024, V0_4521))]
 async fn a_stop_covers_the_older_dead_letters_of_its_message(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = |age| DeadLetter::outbox_without_stream().source(message).at(age);
@@ -196,16 +196,16 @@ async fn a_stop_covers_the_older_dead_letters_of_its_message(db: TestDatabase) {
     assert_eq!(states(&db).await, "0/0 4/3 0/0");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn an_undo_stays_with_a_change_while_a_flag_could_undo_more(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let unrelated = db
         .insert(DeadLetter::outbox_without_stream().at("-3h"))
         .await;
-    let command_in_stream = DeadLetter::outbox_in_era_e().stream(Uuid::now_v7());
+    let command_in_stream = DeadLetter::outbox_since_0_2624().stream(Uuid::now_v7());
     db.insert(command_in_stream.at("-2h")).await;
     // This one only needs a decision again, so its order is no reason to refuse.
-    let undecided = DeadLetter::outbox_in_era_e().stream(Uuid::now_v7());
+    let undecided = DeadLetter::outbox_since_0_2624().stream(Uuid::now_v7());
     db.insert(undecided.needs_decision().at("-1h")).await;
     operation(&db, ME, &format!("dlq hold {unrelated}"));
     operation(&db, ME, "dlq give-up --status undecided");
@@ -220,7 +220,7 @@ async fn an_undo_stays_with_a_change_while_a_flag_could_undo_more(db: TestDataba
     assert_eq!(states(&db).await, "2/2 0/0 2/0");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_parked_receptor_needs_no_flag_once_the_service_has_restarted(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let id = db
@@ -239,7 +239,7 @@ async fn a_parked_receptor_needs_no_flag_once_the_service_has_restarted(db: Test
 }
 
 /// A newer service closes the older dead letter itself.
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_replay_does_not_supersede_a_colleagues_hold(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = |age| DeadLetter::outbox_without_stream().source(message).at(age);
@@ -380,7 +380,7 @@ async fn an_undo_does_not_bring_back_a_park_that_has_ended(db: TestDatabase) {
     assert_eq!(schedule(&db, id).await, original);
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn an_undo_of_a_hold_suggests_unhold_after_a_note(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox_without_stream()).await;
     let hold = operation(&db, ME, &format!("dlq hold {id}"));
@@ -391,7 +391,7 @@ async fn an_undo_of_a_hold_suggests_unhold_after_a_note(db: TestDatabase) {
     operation(&db, ME, &format!("dlq unhold {id}"));
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn the_service_does_not_bring_back_a_park_that_a_promotion_has_ended(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
 

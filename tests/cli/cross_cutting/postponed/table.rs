@@ -341,7 +341,7 @@ async fn of_queued_messages(db: TestDatabase) {
     check_table::<Queued>(&db).await;
 }
 
-#[suite::test(any_era(S, EPlus))]
+#[suite::test(any_era(V0_4521, StandAlone))]
 async fn of_dead_letters(db: TestDatabase) {
     check_table::<Dead>(&db).await;
 }

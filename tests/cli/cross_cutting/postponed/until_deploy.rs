@@ -54,7 +54,7 @@ async fn it_outlasts_a_note_but_not_a_later_attempt(db: TestDatabase) {
     assert_eq!(count(), 0);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn the_overview_says_if_a_deploy_will_not_release_it(db: TestDatabase) {
     hold_one(&db, COLLEAGUE).await;
 

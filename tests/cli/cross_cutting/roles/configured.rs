@@ -37,7 +37,7 @@ query = "SELECT trip AS saga_id FROM billing.ledger GROUP BY trip HAVING count(*
 /// Creates a database with a stuck saga behind a view, whose tables and function are in another
 /// schema.
 async fn database() -> TestDatabase {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(Row::live_instance()).await;
     db.execute(&format!(
         r#"CREATE TABLE trips

@@ -119,7 +119,7 @@ fn warnings(output: &Output) -> Vec<&str> {
 
 #[suite::test]
 async fn doctor_accepts_the_printed_grants_of_every_kind_of_role() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(Row::live_instance()).await;
     for kind in [READER, OPERATOR, APPROVER] {
         let role = Role::new(&db, "", kind).await;
@@ -134,7 +134,7 @@ async fn doctor_accepts_the_printed_grants_of_every_kind_of_role() {
 
 #[suite::test]
 async fn doctor_prints_the_grants_that_a_role_lacks_and_no_others() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(Row::live_instance()).await;
     for kind in [READER, OPERATOR, APPROVER] {
         let role = Role::new(&db, "", kind).await;
@@ -159,7 +159,7 @@ async fn doctor_prints_the_grants_that_a_role_lacks_and_no_others() {
 
 #[suite::test]
 async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.execute(
         "CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
          CREATE TRIGGER pass BEFORE UPDATE ON wh_dead_letters FOR EACH ROW EXECUTE FUNCTION pass();
@@ -205,7 +205,7 @@ async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
 
 #[suite::test]
 async fn a_reader_gets_the_previews_of_an_operator() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(DeadLetter::outbox_without_stream()).await;
     db.insert(DeadLetter::outbox().given_up()).await;
     db.insert(Row::outbox().failed("timeout")).await;

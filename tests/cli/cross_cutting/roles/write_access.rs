@@ -25,7 +25,7 @@ fn is_listed(findings: &[Value], check: &str, role: &Role<'_>) -> bool {
     texts(findings, check, "ok").concat().contains(&role.name)
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_requester_that_can_write_gets_a_warning(db: TestDatabase) {
     let mut screens = Screens::new();
     let requester = Role::new(&db, "", REQUESTER).await;
@@ -80,7 +80,7 @@ async fn a_requester_that_can_write_gets_a_warning(db: TestDatabase) {
     assert!(warnings.contains("pg_write_all_data"), "{findings:#?}");
 }
 
-#[suite::test(era(B))]
+#[suite::test(era(V0_962))]
 async fn a_reader_that_can_delete_shared_dead_letters_gets_a_warning(db: TestDatabase) {
     let reader = Role::new(&db, "", READER).await;
     db.execute(&format!(
@@ -95,7 +95,7 @@ async fn a_reader_that_can_delete_shared_dead_letters_gets_a_warning(db: TestDat
     assert!(is_listed(&findings, "writers", &reader));
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn each_role_is_listed_for_what_it_can_do(db: TestDatabase) {
     const CHECKS: [&str; 4] = ["writers", "approvers", "requesters", "runners"];
 

@@ -20,7 +20,7 @@ const SLOW_COUNTS: &str = "
     GRANT EXECUTE ON FUNCTION pg_catalog.now() TO PUBLIC";
 
 // This test is slow, so it lists only two eras.
-#[suite::test(each_era(C, EPlus))]
+#[suite::test(each_era(V0_1024, StandAlone))]
 async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute(SLOW_COUNTS).await;
@@ -62,7 +62,7 @@ async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
 
         // Without a count, a park has to assume that the followers fill the window of a claim. That
         // would cost a projection its order.
-        let sets_aside = db.era() != Era::C && table == WorkTable::Outbox;
+        let sets_aside = db.era() != Era::V0_1024 && table == WorkTable::Outbox;
         assert_eq!(message.contains("set aside"), sets_aside, "{message}");
     }
 }

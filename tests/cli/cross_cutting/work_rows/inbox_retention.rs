@@ -11,7 +11,7 @@ use crate::support::row::Row;
 #[suite::test(each_era)]
 async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
-    let inbox = if db.era() >= Era::D {
+    let inbox = if db.era() >= Era::V0_2603 {
         "wh_inbox AS i JOIN wh_inbox_state AS s USING (message_id)"
     } else {
         "wh_inbox AS i JOIN wh_inbox AS s USING (message_id)"

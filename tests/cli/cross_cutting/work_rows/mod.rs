@@ -58,7 +58,7 @@ pub fn long_lived_instance() -> Row {
 /// The table that holds the schedule and the lease of a work row.
 fn state_table(db: &TestDatabase, table: WorkTable) -> &'static str {
     match table {
-        WorkTable::Inbox if db.era() >= Era::D => "wh_inbox_state",
+        WorkTable::Inbox if db.era() >= Era::V0_2603 => "wh_inbox_state",
         table => table.name(),
     }
 }

@@ -19,7 +19,7 @@ async fn set_to_null(db: &TestDatabase, table: &str, column: &str, key: &str, id
     .await;
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     for table in WorkTable::ALL {
         let stream = Uuid::now_v7();
@@ -74,7 +74,7 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     let mut screens = Screens::new();
     let verbs: [&[&str]; 6] = [
@@ -159,7 +159,7 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     screens.add(&park);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
     let mut letters = Vec::new();
     for _ in 0..5 {
@@ -189,7 +189,7 @@ async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
     assert_eq!(code, "unreadable");
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(db: TestDatabase) {
     let source = Uuid::now_v7();
     let odd = db
@@ -230,7 +230,7 @@ async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(d
     assert!(held["warnings"].to_string().contains(&text(odd)), "{held}");
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;
     for at in ["294276-12-31T23:59:59.999999Z", "-infinity", "infinity"] {

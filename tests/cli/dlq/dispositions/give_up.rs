@@ -68,7 +68,7 @@ async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
     assert_eq!(db.scalar::<Value>(row_sql).await, before);
 }
 
-#[suite::test(era(B))]
+#[suite::test(era(V0_962))]
 async fn shared_dead_letters_of_several_services_have_no_known_owner(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await.to_string();

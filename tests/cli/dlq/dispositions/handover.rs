@@ -64,7 +64,7 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
 
 #[suite::test]
 async fn a_later_death_in_the_inbox_supersedes_no_dead_letter_of_the_outbox() {
-    let db = TestDatabase::new(Era::EPlus).await;
+    let db = TestDatabase::new(Era::StandAlone).await;
     let message = Uuid::now_v7();
     let first = db
         .insert(
@@ -89,7 +89,7 @@ async fn a_later_death_in_the_inbox_supersedes_no_dead_letter_of_the_outbox() {
 #[suite::test]
 async fn one_change_revives_only_the_newest_dead_letter_of_a_message() {
     for verb in ["unhold", "retry-by-service"] {
-        let db = TestDatabase::new(Era::EPlus).await;
+        let db = TestDatabase::new(Era::StandAlone).await;
         let message = Uuid::now_v7();
         let mut ids = Vec::new();
         for at in ["-3m", "-2m", "-1m"] {
@@ -217,7 +217,7 @@ async fn an_earlier_recovery_does_not_prevent_a_handover(db: TestDatabase) {
     .expect_status(0);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase) {
     add_billing_service(&db).await;
     let mover = Uuid::now_v7();
@@ -250,7 +250,7 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
         assert_eq!(before, db.checksum_wh_tables().await);
 
         // Only in a shared table is it the other service's only copy. Elsewhere, a warning suffices.
-        let status = if db.era() == Era::B { 6 } else { 0 };
+        let status = if db.era() == Era::V0_962 { 6 } else { 0 };
         let give_up = [
             "give-up",
             &id,

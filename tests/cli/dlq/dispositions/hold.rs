@@ -39,7 +39,7 @@ async fn a_hold_outlasts_deploys(db: TestDatabase) {
 
 #[suite::test(each_era)]
 async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::D]);
+    let mut screens = Screens::changing_in(&[Era::V0_2603]);
     let id = db.insert(DeadLetter::outbox()).await;
 
     let output = run(&db, &["hold", &id.to_string(), "--until-deploy"]).expect_status(0);
@@ -47,7 +47,7 @@ async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: Test
 
     db.execute("SELECT reset_dead_letters_for_generation('the-next-build')")
         .await;
-    let stays = db.era() >= Era::D;
+    let stays = db.era() >= Era::V0_2603;
     assert_eq!(
         fetch_status_and_disposition(&db, id).await,
         (if stays { 2 } else { 0 }, 0)
@@ -146,7 +146,7 @@ async fn no_older_dead_letter_brings_a_stopped_message_back(db: TestDatabase) {
         // A deploy or campaign may release a held dead letter (status 2), and a recovery in
         // progress (status 1) may still finish.
         for status in [0, 2, 1] {
-            if status == 1 && db.era() >= Era::E {
+            if status == 1 && db.era() >= Era::V0_2624 {
                 // In these eras, the service itself holds the older dead letter.
                 continue;
             }

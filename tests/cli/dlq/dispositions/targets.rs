@@ -28,7 +28,7 @@ async fn a_recovered_dead_letter_is_refused(db: TestDatabase) {
     run(&db, &["note", &id.to_string(), "it went through"]).expect_status(0);
 }
 
-#[suite::test(any_era(C, D, EPlus))]
+#[suite::test(any_era(V0_1024, V0_2603, StandAlone))]
 async fn a_message_id_names_its_only_unrecovered_dead_letter(db: TestDatabase) {
     let message = Uuid::now_v7();
     let recovered = DeadLetter::outbox()

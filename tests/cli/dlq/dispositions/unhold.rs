@@ -10,7 +10,7 @@ use crate::support::services::add_billing_service;
 
 #[suite::test(each_era)]
 async fn unhold_refuses_a_hazardous_retry_and_offers_replay(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::S]);
+    let mut screens = Screens::changing_in(&[Era::V0_4521]);
     let id = db.insert(DeadLetter::outbox().reason(2)).await;
     let id_text = id.to_string();
     run(&db, &["unhold", &id_text]).expect_status(6);
@@ -21,7 +21,7 @@ async fn unhold_refuses_a_hazardous_retry_and_offers_replay(db: TestDatabase) {
     screens.add(&refused);
 
     let mut args = vec!["unhold", &id_text, "--allow-unknown-order"];
-    if db.era() < Era::E {
+    if db.era() < Era::V0_2624 {
         refused.assert_stdout_contains(&format!("whizbang replay {id}"));
         run(&db, &args).expect_status(6);
         args.push("--allow-lossy");
@@ -87,7 +87,7 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
 }
 
 /// A summary has no room for the effect on each dead letter, and shows only some of the warnings.
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn a_summary_says_that_the_service_retries_what_needed_a_decision(db: TestDatabase) {
     let mut screens = Screens::new();
     let held_by_service = || DeadLetter::outbox_without_stream().needs_decision();
@@ -110,7 +110,7 @@ async fn a_summary_says_that_the_service_retries_what_needed_a_decision(db: Test
     assert!(is_due(&db, id).await);
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn without_retries_the_effect_is_the_end_that_the_policy_has(db: TestDatabase) {
     let mut screens = Screens::new();
 
@@ -125,7 +125,7 @@ async fn without_retries_the_effect_is_the_end_that_the_policy_has(db: TestDatab
     }
 }
 
-#[suite::test(any_era(B, C))]
+#[suite::test(any_era(V0_962, V0_1024))]
 async fn no_verb_promises_a_retry_if_none_is_left(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let exhausted = DeadLetter::outbox_without_stream()
@@ -145,9 +145,9 @@ async fn no_verb_promises_a_retry_if_none_is_left(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::S]);
+    let mut screens = Screens::changing_in(&[Era::V0_4521]);
     let id = db
         .insert(DeadLetter::inbox().column("next_recovery_at", "2126-01-01T00:00:00Z"))
         .await
@@ -170,7 +170,7 @@ async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
     assert!(unhold_in("orders_svc").stdout.contains("2126-01-01"));
 
     add_billing_service(&db).await;
-    if db.era() != Era::B {
+    if db.era() != Era::V0_962 {
         // The move out of public left a copy in each service (facts §0).
         db.execute(
             "INSERT INTO billing_svc.wh_dead_letters SELECT * FROM orders_svc.wh_dead_letters",

@@ -29,7 +29,7 @@ struct GuardedDatabase {
 
 impl GuardedDatabase {
     async fn new(letters: usize) -> Self {
-        Self::with_database(TestDatabase::new(Era::C).await, letters).await
+        Self::with_database(TestDatabase::new(Era::V0_1024).await, letters).await
     }
 
     async fn with_database(db: TestDatabase, letters: usize) -> Self {

@@ -85,9 +85,9 @@ async fn only_the_owner_sets_the_policy() {
     guarded.verify_audit();
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_rule_for_replay_covers_every_way_to_let_dead_letters_run(db: TestDatabase) {
-    db.insert(DeadLetter::outbox_in_era_e()).await;
+    db.insert(DeadLetter::outbox_since_0_2624()).await;
     make_change(&db, "dlq hold --all");
     let folder = tempfile::tempdir().unwrap();
     let export = folder.path().join("letters.ndjson").display().to_string();
@@ -109,7 +109,7 @@ async fn the_rule_for_replay_covers_every_way_to_let_dead_letters_run(db: TestDa
     make_change(&db, &import);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_freeze_and_the_rule_for_compensate_cover_every_refund(db: TestDatabase) {
     create_tables(&db).await;
     create_refunds_table(&db).await;

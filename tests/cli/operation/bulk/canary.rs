@@ -116,7 +116,7 @@ async fn a_canary_that_nobody_runs_stops_the_rest(db: TestDatabase) {
     screens.add_part(&output, "canary", lines_with(&output.stderr, "canary"));
 }
 
-#[suite::test(any_era(C, EPlus))]
+#[suite::test(any_era(V0_1024, StandAlone))]
 async fn a_scheduled_message_and_its_followers_do_not_count_as_a_canary(db: TestDatabase) {
     let stream = Uuid::from_u128(1);
     let reminder = Row::outbox().stream(stream).scheduled_in("7d");

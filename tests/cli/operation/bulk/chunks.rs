@@ -14,7 +14,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(quick, each_era(C, D, EPlus))]
+#[suite::test(quick, each_era(V0_1024, V0_2603, StandAlone))]
 async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
     insert_dead_letters(&db, 130).await;
     db.insert(DeadLetter::outbox().message_type("Other.Placed"))
@@ -63,7 +63,7 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
     );
 
     // Within each stream, the messages keep their order.
-    let order_column = if db.era() == Era::EPlus {
+    let order_column = if db.era() == Era::StandAlone {
         "emission_position"
     } else {
         "created_at"
@@ -246,7 +246,7 @@ async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
         .expect_status(0);
 }
 
-#[suite::test(any_era(C, D, EPlus))]
+#[suite::test(any_era(V0_1024, V0_2603, StandAlone))]
 async fn the_printed_command_undoes_a_selection(db: TestDatabase) {
     insert_dead_letters(&db, 101).await;
     let done = replay_command(&db, &["--yes", "--expect", "101", "--chunk", "40"])

@@ -116,9 +116,9 @@ async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
     assert_eq!(states, "settled", "what was declined was never begun");
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::S]);
+    let mut screens = Screens::changing_in(&[Era::V0_1024, Era::V0_2603, Era::V0_4521]);
     insert_dead_letters(&db, 5).await;
     let instance = db.insert(Row::live_instance()).await;
     db.execute(&format!(
@@ -150,7 +150,7 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
                       'ffffffff-ffff-7fff-bfff-ffffffffffff' WHERE generation = 'new'";
     db.execute(newest_sql).await;
 
-    let observed = db.era() != Era::B;
+    let observed = db.era() != Era::V0_962;
     if observed {
         let message: Uuid = db
             .scalar(&format!(
@@ -185,7 +185,7 @@ fn add_warnings_and_objections(screens: &mut Screens, plan: &Output) {
     screens.add_part(plan, "warnings and objections", lines.join("\n"));
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn the_preview_of_a_very_large_change_is_estimated_from_all_its_streams(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error("System.TimeoutException: timed out"))
         .await;
@@ -231,7 +231,7 @@ async fn the_preview_of_a_very_large_change_is_estimated_from_all_its_streams(db
     );
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn an_estimate_makes_no_promise_about_the_end_of_a_long_stream(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
 

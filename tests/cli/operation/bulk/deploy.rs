@@ -39,9 +39,9 @@ async fn assert_bodies_match_dead_letters(db: &TestDatabase) {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn the_next_era_arrives_in_the_middle_of_a_replay(db: TestDatabase) {
-    let deploy = deploy_script(Era::C, Era::D).await;
+    let deploy = deploy_script(Era::V0_1024, Era::V0_2603).await;
     insert_dead_letters(&db, 50).await;
 
     for _ in 0..30 {
@@ -75,9 +75,9 @@ async fn the_next_era_arrives_in_the_middle_of_a_replay(db: TestDatabase) {
     assert_audit_has_items(&db, 80).await;
 }
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay(db: TestDatabase) {
-    let deploy = deploy_script(Era::D, Era::EPlus).await;
+    let deploy = deploy_script(Era::V0_2603, Era::StandAlone).await;
     insert_dead_letters(&db, 50).await;
 
     let operation = plan_replay(&db);
@@ -111,7 +111,7 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay(db: T
     assert_eq!(count_requeued(&db).await, (0, 0));
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn an_unmappable_schema_stops_the_run_between_chunks(db: TestDatabase) {
     insert_dead_letters(&db, 40).await;
     let operation = plan_replay(&db);

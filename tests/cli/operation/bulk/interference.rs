@@ -203,7 +203,7 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     assert_audit_has_items(&db, 20).await;
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_slow_chunk_of_the_second_connection_is_no_conflict(db: TestDatabase) {
     insert_dead_letters(&db, 200).await;
     let operation = plan_replay(&db);

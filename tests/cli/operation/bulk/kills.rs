@@ -11,12 +11,12 @@ use super::{
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 
-#[suite::test(era(D))]
+#[suite::test(era(V0_2603))]
 async fn two_thousand_are_each_put_back_once_over_four_crashes(db: TestDatabase) {
     replay_with_crashes(db, 2_000, 4).await;
 }
 
-#[suite::test(full, era(D))]
+#[suite::test(full, era(V0_2603))]
 async fn ten_thousand_are_each_put_back_once_over_twenty_crashes(db: TestDatabase) {
     replay_with_crashes(db, 10_000, 20).await;
 }

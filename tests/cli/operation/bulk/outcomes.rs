@@ -71,12 +71,12 @@ async fn give_each_message_an_outcome(db: &TestDatabase, linked: bool) -> Vec<Uu
     ids
 }
 
-#[suite::test(quick, each_era(C, D, EPlus))]
+#[suite::test(quick, each_era(V0_1024, V0_2603, StandAlone))]
 async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     insert_dead_letters(&db, 6).await;
 
     // In eras that link a dead letter to its message, only the service requeues inbox messages.
-    let linked = db.era() >= Era::S;
+    let linked = db.era() >= Era::V0_4521;
     let count = if linked { 6 } else { 7 };
     if !linked {
         db.insert(DeadLetter::inbox().message_type("Bulk.Placed"))
@@ -148,7 +148,7 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
 #[suite::test(each_era)]
 async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: TestDatabase) {
     // Only a newer service records that a replayed message has run.
-    let mut screens = Screens::changing_in(&[Era::E]);
+    let mut screens = Screens::changing_in(&[Era::V0_2624]);
     insert_dead_letters(&db, 3).await;
     let done = replay_command(&db, &["--yes"]).run().expect_status(0);
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();

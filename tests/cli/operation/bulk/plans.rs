@@ -100,7 +100,7 @@ async fn cancelled_items_are_not_applied(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era(C, D, EPlus))]
+#[suite::test(each_era(V0_1024, V0_2603, StandAlone))]
 async fn a_killed_replay_resumes_where_it_stopped(db: TestDatabase) {
     insert_dead_letters(&db, 200).await;
     let operation = plan_replay(&db);

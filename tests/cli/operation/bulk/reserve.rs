@@ -31,7 +31,7 @@ async fn dead_letter_checksum(db: &TestDatabase) -> String {
     .await
 }
 
-#[suite::test(quick, each_era(C, D, EPlus))]
+#[suite::test(quick, each_era(V0_1024, V0_2603, StandAlone))]
 async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabase) {
     insert_dead_letters(&db, 40).await;
     let operation = plan_reserved_replay(&db).await;

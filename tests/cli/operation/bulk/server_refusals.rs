@@ -172,7 +172,7 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
     assert_eq!(totals(&rest.run().expect_status(0)), [1, 1, 0, 0, 0]);
 }
 
-#[suite::test(quick, each_era(C, D, EPlus))]
+#[suite::test(quick, each_era(V0_1024, V0_2603, StandAlone))]
 async fn an_item_that_the_server_refuses_halfway_is_rolled_back_completely(db: TestDatabase) {
     insert_dead_letters(&db, 15).await;
     let (letter, _) = middle_item(&db).await;

@@ -45,7 +45,7 @@ async fn insert_streams(db: &TestDatabase) -> (Uuid, Vec<Uuid>, Vec<Uuid>) {
 }
 
 async fn count_parked(db: &TestDatabase) -> i64 {
-    let inbox = if db.era() >= Era::D {
+    let inbox = if db.era() >= Era::V0_2603 {
         "wh_inbox_state"
     } else {
         "wh_inbox"
@@ -175,7 +175,7 @@ async fn nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way(db: Tes
     }
 }
 
-#[suite::test(any_era(C, D, EPlus))]
+#[suite::test(any_era(V0_1024, V0_2603, StandAlone))]
 async fn nothing_behind_a_head_runs_while_its_promote_is_undone(db: TestDatabase) {
     let (_, outbox, _) = insert_streams(&db).await;
     let args = [
@@ -205,7 +205,7 @@ async fn nothing_behind_a_head_runs_while_its_promote_is_undone(db: TestDatabase
     again.assert_stdout_contains("already-undone");
 }
 
-#[suite::test(quick, each_era(C, D, EPlus))]
+#[suite::test(quick, each_era(V0_1024, V0_2603, StandAlone))]
 async fn messages_keep_their_order_however_they_are_selected(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let mut messages = Vec::new();
@@ -228,7 +228,7 @@ async fn messages_keep_their_order_however_they_are_selected(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(C, D, EPlus))]
+#[suite::test(any_era(V0_1024, V0_2603, StandAlone))]
 async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for version in 1..=8_i32 {
@@ -412,7 +412,7 @@ async fn a_separately_parked_row_stays_parked(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_stream_that_a_colleague_parked_by_id_has_a_way_forward(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();

@@ -29,7 +29,7 @@ async fn edit(db: &TestDatabase, message: &Message) {
     edit.run().expect_status(0);
 }
 
-#[suite::test(quick, era(EPlus))]
+#[suite::test(quick, era(StandAlone))]
 async fn dead_messages_return_among_those_that_wait(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for calls in BOTH {
@@ -50,7 +50,7 @@ async fn dead_messages_return_among_those_that_wait(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn chunks_and_canaries_begin_with_the_first_message(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let by_letters = "SELECT string_agg(dead_letter_id::text, ' ' ORDER BY source_id)
@@ -84,7 +84,7 @@ async fn chunks_and_canaries_begin_with_the_first_message(db: TestDatabase) {
     assert_eq!(sent, [1, 2, 3]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_promoted_stream_returns_one_command_at_a_time(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for calls in BOTH {
@@ -101,7 +101,7 @@ async fn a_promoted_stream_returns_one_command_at_a_time(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(each_era(V0_2603, StandAlone))]
 async fn the_followers_of_one_store_call_are_promoted_with_their_head(db: TestDatabase) {
     let messages = emit(&db, "ccc", StoreCalls::One).await;
 
@@ -115,7 +115,7 @@ async fn the_followers_of_one_store_call_are_promoted_with_their_head(db: TestDa
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn chunks_of_one_store_call_go_by_position(db: TestDatabase) {
     let messages = emit(&db, "ccc", StoreCalls::One).await;
 
@@ -130,7 +130,7 @@ async fn chunks_of_one_store_call_go_by_position(db: TestDatabase) {
     assert_eq!(parked, Vec::from_iter(messages.iter().map(|it| it.id)));
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_promoted_message_follows_those_that_the_service_dead_lettered(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for chunk in [1, 500] {
@@ -145,7 +145,7 @@ async fn a_promoted_message_follows_those_that_the_service_dead_lettered(db: Tes
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_promotion_from_one_store_call_is_undone(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "eee", StoreCalls::One).await;
@@ -156,7 +156,7 @@ async fn a_promotion_from_one_store_call_is_undone(db: TestDatabase) {
     assert_eq!(send_all(&mut worker, &messages).await, [1, 2, 3]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_message_of_the_same_store_call_that_was_sent_first_is_no_follower(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "ee", StoreCalls::One).await;
@@ -167,7 +167,7 @@ async fn a_message_of_the_same_store_call_that_was_sent_first_is_no_follower(db:
     assert_eq!(refusal_code(&db, &messages[1]), Value::Null);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn an_edited_command_is_sent_before_its_followers(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "ccc", StoreCalls::Several).await;
@@ -179,7 +179,7 @@ async fn an_edited_command_is_sent_before_its_followers(db: TestDatabase) {
     assert_eq!(send_all(&mut worker, &messages).await, [0, 2, 3]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_promoted_message_returns_behind_an_edited_copy(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "cc", StoreCalls::One).await;
@@ -195,7 +195,7 @@ async fn a_promoted_message_returns_behind_an_edited_copy(db: TestDatabase) {
     assert_eq!(send_all(&mut worker, &messages).await, [0, 2]);
 }
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(each_era(V0_2603, StandAlone))]
 async fn the_second_command_waits_for_the_first(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "cc", StoreCalls::Several).await;
@@ -205,7 +205,7 @@ async fn the_second_command_waits_for_the_first(db: TestDatabase) {
     assert_eq!(refusal_code(&db, &messages[1]), "out-of-order");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_service_may_retry_a_stream_that_died_in_its_order(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "ccc", StoreCalls::Several).await;
@@ -224,7 +224,7 @@ async fn the_service_may_retry_a_stream_that_died_in_its_order(db: TestDatabase)
     assert_eq!(retried.json()["summary"]["done"], 3);
 }
 
-#[suite::test(any_era(B, C, D, S, EPlus))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_leased_follower_with_a_lower_id_is_seen(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "ee", StoreCalls::Several).await;
@@ -235,7 +235,7 @@ async fn a_leased_follower_with_a_lower_id_is_seen(db: TestDatabase) {
     assert_eq!(refusal_code(&db, &messages[0]), "out-of-order");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn events_follow_their_versions_whatever_the_clocks_say(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for chunk in [1, 500] {
@@ -252,7 +252,7 @@ async fn events_follow_their_versions_whatever_the_clocks_say(db: TestDatabase) 
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_message_that_died_twice_keeps_its_place(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "ccc", StoreCalls::Several).await;
@@ -266,7 +266,7 @@ async fn a_message_that_died_twice_keeps_its_place(db: TestDatabase) {
     assert_eq!(send_all(&mut worker, &messages).await, [1, 2, 3]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_damaged_time_fails_no_command(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "eee", StoreCalls::Several).await;
@@ -283,7 +283,7 @@ async fn a_damaged_time_fails_no_command(db: TestDatabase) {
     assert_eq!(send_all(&mut worker, &messages).await, [1, 2, 3]);
 }
 
-#[suite::test(each_era(D, EPlus))]
+#[suite::test(each_era(V0_2603, StandAlone))]
 async fn nothing_warns_about_ids_if_the_order_is_kept(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let expect_no_warning = |line: &str| {
@@ -307,7 +307,7 @@ async fn nothing_warns_about_ids_if_the_order_is_kept(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(B, C, D, S, EPlus))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_replayed_command_does_not_make_the_order_of_the_events_unknown(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "cee", StoreCalls::Several).await;

@@ -44,7 +44,7 @@ async fn an_event_is_late_only_if_a_stored_one_was_sent_after_it(db: TestDatabas
     assert_eq!(refusal_code(&db, &timely[1]), "out-of-order");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn imports_that_are_replayed_one_by_one_keep_their_order(db: TestDatabase) {
     db.insert(create_stream("e")[0].stored_event()).await;
     let events = create_stream("eee");
@@ -62,7 +62,7 @@ async fn imports_that_are_replayed_one_by_one_keep_their_order(db: TestDatabase)
     assert_eq!(queue, Vec::from_iter(events.iter().map(|event| event.id)));
 }
 
-#[suite::test(each_era(S, EPlus))]
+#[suite::test(each_era(V0_4521, StandAlone))]
 async fn stored_events_are_claimed_in_their_order(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let events = create_stream("eee");
@@ -82,7 +82,7 @@ async fn stored_events_are_claimed_in_their_order(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_stored_event_returns_ahead_of_the_unstored_ones(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let events = create_stream("eee");
@@ -102,7 +102,7 @@ async fn a_stored_event_returns_ahead_of_the_unstored_ones(db: TestDatabase) {
     assert_eq!(queue, Vec::from_iter(events.iter().map(|event| event.id)));
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_sequence_orders_imports_of_a_type_that_was_never_stored(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let mut events = create_stream("ee");
@@ -117,7 +117,7 @@ async fn a_sequence_orders_imports_of_a_type_that_was_never_stored(db: TestDatab
     assert_eq!(refusal_code(&db, &events[1]), "out-of-order");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_sequence_of_another_sender_hides_no_newer_state(db: TestDatabase) {
     let events = create_stream("ee");
     let mut metadata = library::metadata();
@@ -135,7 +135,7 @@ async fn the_sequence_of_another_sender_hides_no_newer_state(db: TestDatabase) {
     assert_eq!(refusal_code(&db, &events[0]), "superseded");
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn only_an_event_that_was_sent_later_supersedes_another(db: TestDatabase) {
     let mut keyed = library::metadata();
     keyed["sk"] = json!("shelf-4");
@@ -152,7 +152,7 @@ async fn only_an_event_that_was_sent_later_supersedes_another(db: TestDatabase) 
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn only_an_event_that_is_older_than_its_stream_was_cut_off(db: TestDatabase) {
     for (dead, remaining, is_cut_off) in [(0, 1, true), (1, 0, false)] {
         let events = create_stream("ee");
@@ -172,7 +172,7 @@ async fn only_an_event_that_is_older_than_its_stream_was_cut_off(db: TestDatabas
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn chunks_of_a_projection_follow_the_versions(db: TestDatabase) {
     for by_ids in [false, true] {
         let events = create_stream("eee");

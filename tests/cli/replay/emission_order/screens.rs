@@ -42,7 +42,7 @@ fn list(db: &TestDatabase, messages: &[Message]) -> Vec<i32> {
     }
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn the_first_message_of_a_store_call_is_its_head(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "ece", StoreCalls::One).await;
@@ -65,7 +65,7 @@ async fn the_first_message_of_a_store_call_is_its_head(db: TestDatabase) {
     assert_eq!(list(&db, &messages), [1, 2, 3]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn projection_items_are_listed_by_version(db: TestDatabase) {
     let events = create_stream("eee");
     for event in &events {
@@ -80,7 +80,7 @@ async fn projection_items_are_listed_by_version(db: TestDatabase) {
     assert_eq!(list(&db, &events), [1, 2, 3]);
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn a_projection_is_past_the_events_with_lower_versions(db: TestDatabase) {
     let events = create_stream("eee");
     for event in &events {
@@ -112,7 +112,7 @@ async fn deliver_together(db: &TestDatabase) -> [Message; 3] {
     events
 }
 
-#[suite::test(era(EPlus))]
+#[suite::test(era(StandAlone))]
 async fn one_delivery_waits_in_the_order_of_its_sender(db: TestDatabase) {
     let events = deliver_together(&db).await;
     let [_, second, third] = &events;
@@ -140,7 +140,7 @@ async fn one_delivery_waits_in_the_order_of_its_sender(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn without_positions_one_delivery_goes_by_id(db: TestDatabase) {
     assert_eq!(list(&db, &deliver_together(&db).await), [3, 2, 1]);
 }

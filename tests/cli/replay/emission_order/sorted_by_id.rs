@@ -28,7 +28,7 @@ async fn receive(db: &TestDatabase, ids: [i32; 3]) -> [Message; 3] {
     events
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_received_event_is_refused_until_it_would_be_stored_in_its_place(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut service = LivingService::start(&db).await;
@@ -55,7 +55,7 @@ async fn a_received_event_is_refused_until_it_would_be_stored_in_its_place(db: T
     replay.run().expect_status(6);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_promotion_can_be_undone_unless_a_newer_event_was_stored_since(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let events = receive(&db, [2, 1, 3]).await;
@@ -77,7 +77,7 @@ async fn a_promotion_can_be_undone_unless_a_newer_event_was_stored_since(db: Tes
     assert_eq!(refused["data"][0]["code"], "out-of-order");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_park_holds_back_only_the_events_with_higher_ids(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let events = receive(&db, [2, 1, 3]).await;
@@ -91,7 +91,7 @@ async fn a_park_holds_back_only_the_events_with_higher_ids(db: TestDatabase) {
     assert_eq!(numbers(&events, &service.ran), [2]);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn received_events_that_are_replayed_one_by_one_keep_their_order(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let events = receive(&db, [3, 2, 1]).await;
@@ -105,7 +105,7 @@ async fn received_events_that_are_replayed_one_by_one_keep_their_order(db: TestD
     assert_eq!(numbers(&events, &service.ran), [1, 2, 3]);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn releasing_a_head_warns_if_its_followers_will_be_reordered(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut service = LivingService::start(&db).await;

@@ -73,7 +73,7 @@ fn count_undecided(db: &TestDatabase) -> usize {
     list.run().stdout.lines().count()
 }
 
-#[suite::test(quick, era(S))]
+#[suite::test(quick, era(V0_4521))]
 async fn streams_are_sent_in_their_order_whatever_their_ids(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut service = LivingService::start(&db).await;
@@ -95,7 +95,7 @@ async fn streams_are_sent_in_their_order_whatever_their_ids(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(C))]
+#[suite::test(era(V0_1024))]
 async fn an_older_service_gets_one_wave_at_a_time(db: TestDatabase) {
     let events = dead_stream(&db, [3, 1, 2]).await;
     let mut worker = Worker::start(&db).await;
@@ -117,7 +117,7 @@ async fn an_older_service_gets_one_wave_at_a_time(db: TestDatabase) {
     replay.wait().expect_status(0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn waiting_and_new_messages_follow_the_waves_while_other_streams_run(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let events = Message::events_with_ids([4, 3, 2, 1]);
@@ -155,7 +155,7 @@ async fn waiting_and_new_messages_follow_the_waves_while_other_streams_run(db: T
     assert_eq!(numbers(&all, &service.ran), Vec::from_iter(2..305));
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn the_rest_returns_if_a_message_fails_again(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut service = LivingService::start(&db).await;
@@ -180,7 +180,7 @@ async fn the_rest_returns_if_a_message_fails_again(db: TestDatabase) {
     assert_eq!(numbers(&failing, &service.ran), [1, 2, 3]);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_message_that_is_dead_lettered_again_has_not_left(db: TestDatabase) {
     let events = dead_stream(&db, [2, 1]).await;
     let mut worker = Worker::start(&db).await;
@@ -193,7 +193,7 @@ async fn a_message_that_is_dead_lettered_again_has_not_left(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_stopped_replay_returns_its_unsent_messages_and_releases_the_others(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut service = LivingService::start(&db).await;
@@ -226,7 +226,7 @@ async fn a_stopped_replay_returns_its_unsent_messages_and_releases_the_others(db
         .expect_status(0);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn newer_messages_keep_their_order_when_the_waves_end(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let events = half_dead_stream(&db).await;
@@ -239,7 +239,7 @@ async fn newer_messages_keep_their_order_when_the_waves_end(db: TestDatabase) {
     assert_eq!(numbers(&events, &service.ran), [1, 3, 4]);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn nothing_of_a_replay_overtakes_or_hides_what_has_returned(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let events = dead_stream(&db, [6, 5, 4, 3, 2, 1]).await;
@@ -268,7 +268,7 @@ async fn nothing_of_a_replay_overtakes_or_hides_what_has_returned(db: TestDataba
     assert_eq!(numbers(&events, &service.ran), [1, 2, 3, 4, 5, 6]);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_second_replay_of_the_stream_returns_with_the_first(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let events = dead_stream(&db, [4, 3, 2, 1]).await;
@@ -292,7 +292,7 @@ async fn a_second_replay_of_the_stream_returns_with_the_first(db: TestDatabase) 
     assert_eq!(numbers(&events, &service.ran), [1, 2, 3, 4]);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_note_or_a_deployment_does_not_keep_a_message_from_returning(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let events = dead_stream(&db, [3, 2, 1]).await;
@@ -313,7 +313,7 @@ async fn a_note_or_a_deployment_does_not_keep_a_message_from_returning(db: TestD
     assert_eq!(db.scalar::<i64>(noted).await, 1);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_stream_that_keeps_growing_is_soon_released(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let [first, _] = dead_stream(&db, [2, 1]).await;
@@ -340,7 +340,7 @@ async fn a_stream_that_keeps_growing_is_soon_released(db: TestDatabase) {
     output.assert_stderr_contains("no time for more waves");
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_killed_replay_can_be_resumed_or_cancelled(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut service = LivingService::start(&db).await;
@@ -388,7 +388,7 @@ async fn a_killed_replay_can_be_resumed_or_cancelled(db: TestDatabase) {
     assert_eq!(count_undecided(&db), 2);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_killed_replay_can_be_resumed_if_only_newer_messages_wait(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
 
@@ -411,7 +411,7 @@ async fn a_killed_replay_can_be_resumed_if_only_newer_messages_wait(db: TestData
     }
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn a_colleagues_change_ends_the_waves_and_stays(db: TestDatabase) {
     let _service = LivingService::start(&db).await;
 
@@ -452,7 +452,7 @@ async fn a_colleagues_change_ends_the_waves_and_stays(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn waves_end_if_nothing_leaves_and_that_needs_no_approval(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     dead_stream(&db, [3, 2, 1]).await;
@@ -471,7 +471,7 @@ async fn waves_end_if_nothing_leaves_and_that_needs_no_approval(db: TestDatabase
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
-#[suite::test(era(S))]
+#[suite::test(era(V0_4521))]
 async fn without_an_instance_a_stream_that_needs_waves_is_skipped_whole(db: TestDatabase) {
     let mut screens = Screens::new();
     dead_stream(&db, [2, 1]).await;
@@ -487,13 +487,13 @@ async fn without_an_instance_a_stream_that_needs_waves_is_skipped_whole(db: Test
     assert_eq!(db.scalar::<i64>(count_due).await, 4);
 }
 
-#[suite::test(each_era(S, EPlus))]
+#[suite::test(each_era(V0_4521, StandAlone))]
 async fn nothing_waits_for_a_late_type_or_on_a_schema_with_positions(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     dead_stream(&db, [3, 2, 1]).await;
 
     let mut replay = command(&db, REPLAY);
-    if db.era() == crate::support::era::Era::S {
+    if db.era() == crate::support::era::Era::V0_4521 {
         replay = replay.config("[[may_arrive_late]]\nmessage_type = [\"StockReserved\"]\n");
     }
     replay.run().expect_status(0);

@@ -40,8 +40,8 @@ async fn last_step(db: &TestDatabase, action: &str) -> String {
 async fn a_colleague_without_the_sagas_configuration_can_release_none_of_its_messages() {
     let (db, id) = database_with_checkout("PAID").await;
     let insert = async |row| db.insert(refund(row, &id)).await.to_string();
-    let pending = insert(DeadLetter::outbox_in_era_e()).await;
-    let held = insert(DeadLetter::outbox_in_era_e()).await;
+    let pending = insert(DeadLetter::outbox_since_0_2624()).await;
+    let held = insert(DeadLetter::outbox_since_0_2624()).await;
     let parked = insert(Row::outbox()).await;
     let postponed = insert(Row::outbox()).await;
     let earlier_hold = operation_id(run_change(&db, &["dlq", "hold", &held]));
@@ -97,7 +97,7 @@ async fn a_parked_message_is_connected_with_an_ended_saga_by_its_payload() {
 #[suite::test]
 async fn cancelling_a_plan_does_not_release_what_it_had_reserved_of_a_compensated_saga() {
     let (db, id) = database_with_checkout("PAID").await;
-    db.insert(DeadLetter::outbox_in_era_e().stream(id.parse().unwrap()))
+    db.insert(DeadLetter::outbox_since_0_2624().stream(id.parse().unwrap()))
         .await;
     let reserve = "replay --all --plan-only --reserve --reason r -o json".split(' ');
     Whizbang::new(&db).args(reserve).run().expect_status(0);
@@ -137,7 +137,7 @@ async fn a_message_that_becomes_ready_during_the_repair_stops_it() {
 #[suite::test]
 async fn the_migration_records_what_earlier_compensations_have_held() {
     let (db, id) = database_with_checkout("PAID").await;
-    let letter = refund(DeadLetter::outbox_in_era_e(), &id);
+    let letter = refund(DeadLetter::outbox_since_0_2624(), &id);
     let letter = db.insert(letter).await.to_string();
     compensate(&db, &path_config(), &id, &[]).expect_status(0);
     db.execute(
