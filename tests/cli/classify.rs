@@ -143,18 +143,16 @@ async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabas
         };
         expected.push((db.insert(row).await.to_string(), verdict, rule));
 
-        if db.era() != Era::A {
-            let letter = DeadLetter::outbox()
-                .message_type(name)
-                .error(&error)
-                .column("attempts_when_dlq", 2);
-            let letter = match rule {
-                "at-most-once" => letter.occurrence_of(schedule, 1),
-                _ => letter,
-            };
-            let id = db.insert(letter).await.to_string();
-            assert_dead_letter_verdict(&db, &id, verdict, rule);
-        }
+        let letter = DeadLetter::outbox()
+            .message_type(name)
+            .error(&error)
+            .column("attempts_when_dlq", 2);
+        let letter = match rule {
+            "at-most-once" => letter.occurrence_of(schedule, 1),
+            _ => letter,
+        };
+        let id = db.insert(letter).await.to_string();
+        assert_dead_letter_verdict(&db, &id, verdict, rule);
     }
 
     for (id, verdict, rule) in &expected {

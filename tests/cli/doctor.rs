@@ -83,7 +83,6 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
         .unwrap()
         .to_owned();
     let version = match db.era() {
-        Era::A => "before Whizbang 0.502",
         Era::V0_962 => "from Whizbang 0.502",
         Era::V0_1024 => "of Whizbang 0.958.0",
         Era::V0_2603 => "of Whizbang 0.2603.0",
@@ -401,13 +400,6 @@ async fn the_screen_begins_with_the_problems_and_their_remedies() {
     let paragraphs: Vec<&str> = output.stdout.split("\n\n").collect();
     assert!(paragraphs[0].starts_with("Found 1 problem"), "{output:?}");
     screens.add_part(&output, "first finding", paragraphs[1]);
-}
-
-#[suite::test(era(A))]
-async fn changes_that_the_schema_does_not_support_are_not_listed_as_allowed(db: TestDatabase) {
-    let mut screens = Screens::new();
-
-    snapshot_finding(&mut screens, &db, "privileges");
 }
 
 #[suite::test]

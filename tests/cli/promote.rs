@@ -587,15 +587,6 @@ async fn an_inbox_row_without_state_row_is_refused_by_name(db: TestDatabase) {
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
-#[suite::test(era(A))]
-async fn without_dead_letters_nothing_is_promoted(db: TestDatabase) {
-    let id = db.insert(Row::outbox()).await;
-
-    let output = run_change(&db, 7, &["promote", &text(id)]);
-
-    output.assert_stderr_contains("wh_dead_letters");
-}
-
 #[suite::test(era(V0_962))]
 async fn a_shared_table_still_gives_the_services_own_generation(db: TestDatabase) {
     add_billing_service(&db).await;

@@ -196,15 +196,6 @@ async fn a_vanished_worker_keeps_its_leases(db: TestDatabase) {
     assert!(held);
 }
 
-#[suite::test(quick, era(A))]
-async fn era_a_has_no_dead_letters(db: TestDatabase) {
-    assert!(
-        db.scalar::<bool>("SELECT to_regclass('wh_dead_letters') IS NULL")
-            .await
-    );
-    db.insert(Row::outbox().attempts(12)).await;
-}
-
 #[suite::test(quick)]
 async fn a_dropped_database_is_gone() {
     let db = TestDatabase::empty().await;

@@ -59,7 +59,7 @@ async fn every_check_is_ok_on_a_healthy_service(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(A))]
+#[suite::test(era(V0_1024))]
 async fn critical_outranks_unknown_which_outranks_warning(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -68,13 +68,11 @@ async fn critical_outranks_unknown_which_outranks_warning(db: TestDatabase) {
 
     assert_eq!(run_check(&db, &["poison"]).status, 1);
 
+    db.execute("REVOKE SELECT ON wh_dead_letters FROM whizbang_test_operator")
+        .await;
     let unknown = run_check(&db, &["dead-letters"]);
-    assert_eq!(unknown.status, 3, "era A has none to count");
-    assert_eq!(
-        unknown.value("dead-letters"),
-        None,
-        "era A has none to count"
-    );
+    assert_eq!(unknown.status, 3);
+    assert_eq!(unknown.value("dead-letters"), None);
     assert_eq!(run_check(&db, &["poison", "dead-letters"]).status, 3);
 
     let worst = run_check(&db, &["poison", "dead-letters", "-c", "poison=0"]);

@@ -538,15 +538,3 @@ async fn built_in_invariants_know_their_eras(db: TestDatabase) {
     assert_eq!(not_applicable, expected);
     assert_eq!(report["data"].as_array().unwrap().len(), 10);
 }
-
-#[suite::test(era(A))]
-async fn an_era_without_dead_letters_is_checked_for_the_rest(db: TestDatabase) {
-    let output = check(&db, &[]).expect_status(0);
-    assert_eq!(output.json()["summary"]["not_applicable"], 4);
-
-    let row = db.insert(Row::outbox().attempts(11)).await;
-    assert_eq!(
-        violating_keys(&db, "past-cap-without-error"),
-        [row.to_string()]
-    );
-}

@@ -134,7 +134,7 @@ async fn a_correlation_id_leads_from_the_origin_to_the_dead_letter() {
 
 #[suite::test]
 async fn a_trace_id_stands_in_for_a_correlation_id_that_is_not_set() {
-    let shop = Shop::new(Era::A, Era::V0_2603).await;
+    let shop = Shop::new(Era::V0_962, Era::V0_2603).await;
     let traced = |row: Row, span: u32| {
         let traceparent = format!("00-{}-{span:016}-01", "ab".repeat(16));
         let hops = json!([{"co": Uuid::nil(), "tp": traceparent}]);

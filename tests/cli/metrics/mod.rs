@@ -182,23 +182,6 @@ async fn the_number_of_type_labels_is_limited(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(A))]
-async fn missing_tables_have_no_samples(db: TestDatabase) {
-    db.execute("DROP SCHEMA IF EXISTS whizbang_operator CASCADE")
-        .await;
-
-    let all = metrics(&db, &[]);
-    for name in [
-        "whizbang_dead_letters",
-        "whizbang_unrecovered_dead_letters_by_type_name",
-        "whizbang_open_operations",
-    ] {
-        assert!(all.values(name, "service").is_empty(), "{name}");
-    }
-
-    assert_eq!(all.values("whizbang_work_rows", "table").len(), 3);
-}
-
 #[suite::test(era(V0_1024))]
 async fn several_services_share_a_metric_family(db: TestDatabase) {
     add_billing_service(&db).await;

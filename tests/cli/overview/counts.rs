@@ -165,25 +165,6 @@ async fn overview_and_check_take_six_round_trips_at_most(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(A))]
-async fn a_service_without_dead_letters_has_an_overview(db: TestDatabase) {
-    db.insert(Row::outbox().attempts(11).failed("boom").scheduled_in("5m"))
-        .await;
-
-    let overview = first_json_record(&db, "overview");
-    assert_eq!(overview["dead_letters"], Value::Null);
-    assert_eq!(overview["blocked_streams"], 1);
-    assert_eq!(
-        nested_row(&overview, "tables", "table", "outbox")["poison"],
-        1
-    );
-    assert_eq!(first_json_record(&db, "backlog")["scheduled"], 1);
-
-    for args in [["poison", "list"], ["poison", "histogram"]] {
-        Whizbang::new(&db).args(args).run().expect_status(0);
-    }
-}
-
 #[suite::test(era(V0_1024))]
 async fn several_services_have_a_record_each(db: TestDatabase) {
     db.execute(

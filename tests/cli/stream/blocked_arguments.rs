@@ -197,31 +197,3 @@ async fn the_where_flag_leads_from_an_order_to_its_stream(db: TestDatabase) {
     let blocked = run(&db, &["stream", "blocked", "--where", "order.no=4714"]);
     assert_eq!(blocked["data"][0]["stream_id"], json!(projection));
 }
-
-#[suite::test(era(A))]
-async fn streams_are_explained_without_dead_letters(db: TestDatabase) {
-    let stream = Uuid::now_v7();
-    let head = db
-        .insert(Row::outbox().stream(stream).at("-9m").parked())
-        .await;
-    db.insert(Row::perspective_event().stream(stream).at("-9m").parked())
-        .await;
-
-    let lane = fetch_lane(&db, stream, WorkTable::Outbox);
-    assert_eq!(lane["message_id"], json!(head));
-    assert_eq!(find_remedy(&lane, "promote")["command"], Value::Null);
-    assert_eq!(
-        run(&db, &["stream", "blocked"])["data"]
-            .as_array()
-            .unwrap()
-            .len(),
-        2
-    );
-    assert_eq!(
-        run(&db, &["stream", "show", &stream.to_string()])["data"]
-            .as_array()
-            .unwrap()
-            .len(),
-        2
-    );
-}

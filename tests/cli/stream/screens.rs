@@ -111,18 +111,3 @@ async fn an_id_that_is_only_in_the_event_store_stays_whole(db: TestDatabase) {
         [format!("message show {event}")]
     );
 }
-
-#[suite::test(era(A))]
-async fn a_service_without_dead_letters_is_not_said_to_dead_letter(db: TestDatabase) {
-    db.insert(Row::live_instance()).await;
-    let stream = insert_retrying_stream(&db, 20).await;
-
-    for line in [
-        "stream blocked".to_owned(),
-        format!("stream blocked {stream}"),
-    ] {
-        let screen = on_terminal(&db, &line).stdout;
-        assert!(screen.contains("retry in"), "{screen}");
-        assert!(!screen.contains("dead-letter"), "{screen}");
-    }
-}

@@ -486,13 +486,6 @@ async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(A))]
-async fn an_undo_needs_no_dead_letters(db: TestDatabase) {
-    let id = db.insert(Row::outbox()).await.to_string();
-
-    assert_undo_restores(&db, &["park", &id]).await;
-}
-
 // Earlier operations determine who parked a row and what ending a park, quarantine or hold
 // restores.
 #[suite::test(each_era)]

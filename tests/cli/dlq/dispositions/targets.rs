@@ -110,12 +110,3 @@ async fn unknown_ids_are_named_and_the_rest_is_done(db: TestDatabase) {
 
     run(&db, &["hold", &unknown.to_string()]).expect_status(6);
 }
-
-#[suite::test(era(A))]
-async fn without_dead_letters_the_missing_table_is_named(db: TestDatabase) {
-    let id = Uuid::now_v7().to_string();
-    for args in [["hold", &id].as_slice(), &["note", &id, "text"]] {
-        let output = run(&db, args).expect_status(7);
-        output.assert_stderr_contains("wh_dead_letters");
-    }
-}

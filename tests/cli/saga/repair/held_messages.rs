@@ -13,26 +13,6 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(era(A))]
-async fn without_dead_letters_pending_messages_are_parked(db: TestDatabase) {
-    create_tables(&db).await;
-    create_refunds_table(&db).await;
-
-    let id = insert_captured_checkout(&db, 1, "PAID").await;
-    let row = db.insert(Row::outbox().stream(id.parse().unwrap())).await;
-
-    compensate(&db, &sql_compensation_config(), &id, &[]).expect_status(0);
-
-    assert_eq!(
-        count_rows(
-            &db,
-            &format!("wh_outbox WHERE message_id = '{row}' AND scheduled_for = 'infinity'")
-        )
-        .await,
-        1
-    );
-}
-
 #[suite::test]
 async fn a_leased_message_stops_the_repair() {
     let (db, id) = database_with_checkout("PAID").await;
