@@ -18,6 +18,7 @@ impl Release {
     pub const NINTH: Self = Self("43388ce");
     pub const TENTH: Self = Self("dc6db82");
     pub const ELEVENTH: Self = Self("50dea2d");
+    pub const TWELFTH: Self = Self("91c8b91");
 
     pub fn commit(self) -> &'static str {
         self.0

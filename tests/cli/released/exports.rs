@@ -7,7 +7,12 @@ use crate::support::release::Release;
 
 #[suite::test(quick)]
 async fn an_export_is_imported_with_every_character_unchanged() {
-    let release = Release::ELEVENTH;
+    for release in [Release::ELEVENTH, Release::TWELFTH] {
+        assert_exports_are_imported(release).await;
+    }
+}
+
+async fn assert_exports_are_imported(release: Release) {
     let exported = release.read("export.ndjson");
     let rows = exported.lines().collect::<Vec<_>>().join(",");
 

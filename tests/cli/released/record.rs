@@ -9,8 +9,9 @@ use super::recorded::{self, Recorded};
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 
+/// The newest release is named apart, because its record needs no migration.
 macro_rules! on_every_release {
-    ($($name:ident),+ $(,)?) => {
+    ($($name:ident $(and $newest:ident)?),+ $(,)?) => {
         $(mod $name {
             #[suite::test]
             async fn release_130171d() {
@@ -62,19 +63,26 @@ macro_rules! on_every_release {
                 super::$name(super::Fixture::open(&super::recorded::TENTH).await).await;
             }
 
-            #[suite::test(quick)]
+            #[suite::test]
             async fn release_50dea2d() {
                 super::$name(super::Fixture::open(&super::recorded::ELEVENTH).await).await;
             }
+
+            $(
+                #[suite::test(quick)]
+                async fn $newest() {
+                    super::$name(super::Fixture::open(&super::recorded::TWELFTH).await).await;
+                }
+            )?
         })+
     };
 }
 
 on_every_release!(
-    what_was_recorded_is_shown_and_verified,
-    a_repaired_saga_shows_its_repair_and_is_not_repaired_again,
-    a_saved_plan_is_applied,
-    operations_are_undone_to_the_last_column,
+    what_was_recorded_is_shown_and_verified and release_91c8b91,
+    a_repaired_saga_shows_its_repair_and_is_not_repaired_again and release_91c8b91,
+    a_saved_plan_is_applied and release_91c8b91,
+    operations_are_undone_to_the_last_column and release_91c8b91,
     before_the_migration_reads_work_and_only_stops_are_made,
 );
 
@@ -531,6 +539,7 @@ async fn a_finished_request_keeps_its_reply_and_its_requester() {
         &recorded::NINTH,
         &recorded::TENTH,
         &recorded::ELEVENTH,
+        &recorded::TWELFTH,
     ] {
         let fixture = Fixture::open(recorded).await;
         let requests_sql = "SELECT jsonb_agg(to_jsonb(r) - 'is_abandoned')

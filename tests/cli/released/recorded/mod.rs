@@ -12,6 +12,7 @@ mod seventh;
 mod sixth;
 mod tenth;
 mod third;
+mod twelfth;
 
 pub use eighth::EIGHTH;
 pub use eleventh::ELEVENTH;
@@ -24,6 +25,7 @@ pub use seventh::SEVENTH;
 pub use sixth::SIXTH;
 pub use tenth::TENTH;
 pub use third::THIRD;
+pub use twelfth::TWELFTH;
 
 use crate::support::release::Release;
 
