@@ -1,4 +1,4 @@
-# A tag such as v0.11.0 runs all checks, builds the packages, tests each on the system that built it,
+# A tag such as v0.12.0 runs all checks, builds the packages, tests each on the system that built it,
 # and publishes them.
 name: release
 

@@ -37,7 +37,7 @@ items:
                 - args: [check, --profile, monitor, --timeout, 1m, --notify, team, --exit-zero]
                   <<: &container
                     name: whizbang
-                    image: registry.example/whizbang:0.11.0
+                    image: registry.example/whizbang:0.12.0
                     env: [{ name: WHIZBANG_CONFIG, value: /etc/whizbang/config.toml }, { name: XDG_STATE_HOME, value: /state }]
                     volumeMounts: [&mount { name: files, mountPath: /etc/whizbang, readOnly: true }]
                     resources: { requests: { cpu: 50m, memory: 64Mi }, limits: { memory: 512Mi } }

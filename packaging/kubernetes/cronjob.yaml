@@ -33,7 +33,7 @@ spec:
               type: RuntimeDefault
           containers:
             - name: whizbang
-              image: registry.example/whizbang:0.11.0
+              image: registry.example/whizbang:0.12.0
               args: [check, --timeout, 1m]
               env:
                 - name: WHIZBANG_DATABASE_URL

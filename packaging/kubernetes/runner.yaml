@@ -41,7 +41,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: whizbang
-          image: registry.example/whizbang:0.11.0
+          image: registry.example/whizbang:0.12.0
           args: [runner, --profile, orders]
           env:
             - name: WHIZBANG_CONFIG

@@ -1,4 +1,4 @@
-//! The repair of outbox messages that the retry of a service before Whizbang 0.2626 has damaged
+//! The repair of outbox messages that the retry of a service before Whizbang 0.2624 has damaged
 //! (facts §16.5).
 
 /// The page of the manual that has all the steps, and their limits.

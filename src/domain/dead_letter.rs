@@ -5,7 +5,7 @@ use uuid::Uuid;
 use super::dead_letter_status::DeadLetterStatus;
 use super::failure_reason::FailureReason;
 use super::status::{Disposition, RecoveryStatus};
-use super::tables::{SourceTable, WorkTable};
+use super::tables::SourceTable;
 use crate::base::duration::format_largest_unit;
 use crate::base::instant::Instant;
 use crate::domain::recorded::Recorded;
@@ -70,25 +70,6 @@ pub struct DeadLetter {
     pub overdue_since: Option<Instant>,
     /// The service's own fingerprint of the error.
     pub error_fingerprint: Option<String>,
-}
-
-/// The rules of the service's automatic recovery, which depend on its version (facts §3.1).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct RecoveryRules {
-    /// Whether the sweep for a new generation skips held dead letters, as it has since
-    /// September 2026. Older services skip only disposition 2 and status 4.
-    pub sweep_keeps_held: bool,
-    /// Whether a dead letter tracks its requeued message: the message keeps the dead letter's id,
-    /// and the dead letter stays at status 1 until the message has been handled.
-    pub follows_message: bool,
-}
-
-impl RecoveryRules {
-    /// Whether the recovery sends the messages of this source table without their tenant, and with
-    /// an envelope type that receivers can't read (facts §3.6).
-    pub fn damages(self, source_table: &Recorded<SourceTable>) -> bool {
-        !self.follows_message && source_table.is(WorkTable::Outbox)
-    }
 }
 
 /// The next step in a dead letter's recovery.

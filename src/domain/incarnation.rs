@@ -3,9 +3,10 @@
 
 use uuid::Uuid;
 
-use super::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
+use super::dead_letter::{DeadLetter, NextRecovery};
 use super::postponement::Postponement;
 use super::recovery_policy::{SCAN_INTERVAL, next_step};
+use super::release::Rules;
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_clause;
@@ -112,7 +113,7 @@ impl DeadLetter {
 }
 
 /// A note on the service's automatic recovery, for a list of dead letters (facts §2, §6.1).
-pub fn recovery_scan_note(rules: RecoveryRules) -> String {
+pub fn recovery_scan_note(rules: Rules) -> String {
     let interval = format_exact(SCAN_INTERVAL);
     let (loses, except) = if rules.follows_message {
         ("its position in the stream", ", except in the inbox")

@@ -152,7 +152,7 @@ pub fn name_error(name: &str) -> Option<&'static str> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum BuiltInInvariant {
-    /// Era D: an inbox row without a state row can never be claimed (facts §1.3).
+    /// An inbox row without a state row can never be claimed (facts §1.3).
     InboxWithoutState,
     /// A dead letter is marked as recovered, but its message is not waiting and there is no sign
     /// that it ran.

@@ -162,7 +162,7 @@ pub fn build_steps(
             steps.extend(visit.receipt_step());
             steps.extend(visit.pending_steps());
 
-            // Services of era B share their dead letters, so each of them finds the same ones.
+            // Services of 0.962.0 share their dead letters, so each of them finds the same ones.
             for step in visit.dead_letter_steps() {
                 if visit.owns_dead_letters()
                     || shared_steps.insert((step.dead_letter_id, step.stage))

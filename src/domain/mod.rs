@@ -50,6 +50,7 @@ pub mod recorded;
 pub mod recovery_policy;
 pub mod redact;
 pub mod rejection;
+pub mod release;
 pub mod replay;
 pub mod request;
 pub mod rerun;

@@ -1,7 +1,7 @@
 //! Infers a service's partition count from streams whose partition is known.
 
 /// The service's default partition count.
-const DEFAULT_COUNT: i32 = 10_000;
+pub const DEFAULT_COUNT: i32 = 10_000;
 /// The number of streams needed to infer any other count.
 const MIN_STREAMS: usize = 5;
 

@@ -6,9 +6,9 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::change::ChangeAction;
-use super::dead_letter::RecoveryRules;
 use super::failure_reason::FailureReason;
 use super::rejection::Rejection;
+use super::release::Rules;
 use super::replay::order::LaterRan;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
@@ -148,7 +148,7 @@ impl UncheckedGuard {
 /// `loses_scope` is whether it is an outbox command whose tenant only an older service has stored.
 /// `way_out` is the command that avoids the damage.
 pub fn damaging_retry_objection(
-    rules: RecoveryRules,
+    rules: Rules,
     table: WorkTable,
     loses_scope: bool,
     way_out: &str,

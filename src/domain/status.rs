@@ -97,12 +97,12 @@ numbered!(RecoveryStatus, RECOVERY_STATUS_NAMES);
 impl RecoveryStatus {
     /// 0: waits for the service's recovery.
     pub const PENDING: Self = Self(0);
-    /// 1: before era E, a recovery began and did not end. From era E on, this is also the normal
-    /// state while the message waits in its queue (facts §6.31).
+    /// 1: before 0.2624.0, a recovery began and did not end. From 0.2624.0 on, this is also the
+    /// normal state while the message waits in its queue (facts §6.31).
     pub const RECOVERING: Self = Self(1);
     /// 2: held for review.
     pub const HELD: Self = Self(2);
-    /// 3: requeued into a work table or, from era E on, handled there.
+    /// 3: requeued into a work table or, from 0.2624.0 on, handled there.
     pub const RECOVERED: Self = Self(3);
     /// 4: given up permanently.
     pub const GIVEN_UP: Self = Self(4);

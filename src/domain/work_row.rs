@@ -63,7 +63,7 @@ pub struct WorkRow {
     pub coalesce_group: Option<String>,
     /// The schedule's id, if this is a scheduled message that must run only once (facts §6.10).
     pub at_most_once_schedule: Option<String>,
-    /// Whether this is an inbox row whose `wh_inbox_state` row is missing (facts §1.3, era D).
+    /// Whether this is an inbox row whose `wh_inbox_state` row is missing (facts §1.3).
     pub is_state_missing: bool,
     /// Whether this is a received event that is not in the event store, so that the later events of
     /// its stream wait for it (facts §4). This is looked up only for rows that are read by id.

@@ -28,7 +28,7 @@ pub struct ChangeArgs {
     /// Skip the approval in an emergency (recorded permanently in the audit log)
     #[arg(long)]
     pub break_glass: bool,
-    /// Continue even if the service's schema is unrecognized and the trial run failed
+    /// Continue even if a trial shows that the service doesn't behave as expected
     #[arg(long)]
     pub allow_unknown_schema: bool,
 }

@@ -110,7 +110,8 @@ impl ConnectionFlags {
             flags.push(format!(" --fleet {}", quote(fleet)));
         }
 
-        // Era B lists dead letters under `public`, which need not be one of the named services.
+        // Whizbang 0.962.0 lists dead letters under `public`, which need not be one of the named
+        // services.
         let narrows_to = |service: &str| match service {
             "" => false,
             "public" if self.all_schemas => !is_read,

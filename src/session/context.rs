@@ -6,6 +6,7 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::base::sentences::as_clause;
+use crate::base::sentences::as_sentence;
 use crate::domain::change::Actor;
 use crate::domain::consent::PriorConsent;
 use crate::domain::invariant::{BuiltInInvariant, Invariant};
@@ -287,8 +288,15 @@ impl Context<'_> {
         self.operator().unwrap_or_default()
     }
 
-    /// Warns if the result may be incomplete because of a standby, unknown schema objects or
-    /// missing grants. `doctor` has the details.
+    /// Says once that a change assumes the rules of another release, if it does.
+    pub fn note_assumed_rules(&mut self) {
+        if let Some(version) = self.store.take_assumed_version() {
+            self.console.note(&as_sentence(&version.describe()));
+        }
+    }
+
+    /// Warns if the result may be incomplete because of a standby or missing grants. `doctor` has
+    /// the details.
     pub fn warn_about_schema(&mut self) {
         let doctor = command!("doctor");
         if self.store.is_on_standby() {
@@ -298,11 +306,7 @@ impl Context<'_> {
             );
         }
 
-        if !self.store.unknown_objects().is_empty() {
-            self.console.warn(&format!(
-                "the schema has objects that this version doesn't recognize; see {doctor}"
-            ));
-        }
+        self.note_assumed_rules();
 
         for error in self.store.skipped_checks() {
             self.console.warn(&error);

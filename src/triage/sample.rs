@@ -103,7 +103,7 @@ impl Sample {
     }
 
     fn new_dead_letters(&self) -> Option<i64> {
-        // The service keeps no dead letters, or they could not be read.
+        // The dead letters could not be read.
         self.vitals.dead_letters.as_ref()?;
         Some(self.flow("wh_dead_letters")?.inserted)
     }

@@ -6,7 +6,6 @@ use uuid::Uuid;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::Row;
 
 const CONFIG: &str = r#"

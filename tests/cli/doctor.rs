@@ -71,6 +71,8 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
         "clock",
         "services",
         "operator-schema",
+        "era",
+        "trial",
         "functions",
         "privileges",
         "instances",
@@ -83,12 +85,12 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
         .unwrap()
         .to_owned();
     let version = match db.era() {
-        Era::V0_962 => "from Whizbang 0.502",
-        Era::V0_1024 => "of Whizbang 0.958.0",
-        Era::V0_2603 => "of Whizbang 0.2603.0",
-        Era::V0_2624 => "of Whizbang 0.2626.0",
-        Era::V0_4521 => "of Whizbang 0.4521.0",
-        Era::StandAlone => "after Whizbang 0.4521.0",
+        Era::V0_962 => "of 0.958.0",
+        Era::V0_1024 => "of 0.1024.0",
+        Era::V0_2603 => "of 0.2603.0",
+        Era::V0_2624 => "of 0.2624.0",
+        Era::V0_4521 => "of 0.4457.0",
+        Era::StandAlone => "after 0.4521.0",
     };
     assert!(era.contains(version), "{era}");
 }

@@ -330,7 +330,7 @@ async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDataba
             "ALTER TABLE wh_message_deduplication ADD COLUMN observation_count int NOT NULL \
              DEFAULT 1"
         }
-        // These eras split the inbox, so era B's behaviour is impossible.
+        // These eras split the inbox, so the behaviour of 0.962.0 is impossible.
         Era::V0_2603 | Era::V0_2624 | Era::V0_4521 | Era::StandAlone => return,
         _ => "ALTER TABLE wh_message_deduplication DROP COLUMN observation_count",
     })

@@ -284,6 +284,21 @@ fn the_layers_of_the_store_use_only_those_below_them() {
     assert_eq!(wrong, Vec::<String>::new());
 }
 
+/// How a release behaves is in `domain/release/`. Code that asked the catalog would guess it anew.
+#[test]
+fn only_the_store_asks_what_the_catalog_has() {
+    let question =
+        Regex::new(r"\.(has_table|can_read|can_check|can_call)\([^)]|\.has_(column|function|split_inbox|event_body_table)\(")
+            .unwrap();
+    let askers: BTreeSet<String> = sources()
+        .iter()
+        .filter(|source| question.is_match(&source.code))
+        .map(|source| source.module().to_owned())
+        .collect();
+
+    assert_eq!(askers, BTreeSet::from(["store".to_owned()]));
+}
+
 /// The only statements that change rows in the service's tables.
 const CHANGES: [&str; 11] = [
     "service/writes/progress/write.sql",
@@ -367,7 +382,7 @@ fn only_listed_statements_change_or_lock_rows_of_the_service() {
 }
 
 /// The statements that lock or write rows of a work table, or take the image of whole rows.
-const ON_THE_REAL_WORK_TABLES: [&str; 10] = [
+const ON_THE_REAL_WORK_TABLES: [&str; 8] = [
     "operator/images/inbox.sql",
     // These two choose the order of the join that the shape leaves to the planner.
     "service/messages/search/inbox.sql",
@@ -376,8 +391,6 @@ const ON_THE_REAL_WORK_TABLES: [&str; 10] = [
     "service/writes/rows/insert_inbox.sql",
     "service/writes/rows/lock_inbox.sql",
     "service/writes/schedules/states.sql",
-    "service/writes/trial::LOOK",
-    "service/writes/trial::ROW",
     "service/writes/waves/hold.sql",
 ];
 

@@ -41,7 +41,7 @@ pub(super) async fn settle(tx: &mut AuditedTx<'_>, outcomes: &mut [ItemOutcome])
             }
         }
 
-        if !first_outcomes.is_empty() && tx.capabilities().sets_aside(table) {
+        if !first_outcomes.is_empty() && tx.rules().sets_aside(table) {
             settle_in_table(tx, table, first_outcomes, &postponed).await?;
         }
     }
@@ -119,7 +119,7 @@ async fn is_crowded(
 ) -> Result<bool> {
     let limit = crowded_from(table);
     Ok(match i64::try_from(follower_count) {
-        _ if !tx.capabilities().has_claim_window(table) => false,
+        _ if !tx.rules().has_claim_window(table) => false,
         Ok(0) => false,
         Ok(count) if count < limit => claim_window::has_blocked_rows(tx, table, limit)
             .await?

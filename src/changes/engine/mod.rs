@@ -162,6 +162,12 @@ pub async fn run(
         return Err(prompt::confirmation_required_error(change.action()));
     }
 
+    // A runner makes its own trial, with its own role.
+    if verb.action().changes_the_service() && !matches!(mode, RunMode::Submit) {
+        context.store.verify_rules_of(verb.action()).await?;
+        context.note_assumed_rules();
+    }
+
     change.survey = FilterSurvey::take(
         context,
         verb,

@@ -141,7 +141,7 @@ impl DlqHistogramArgs {
             .store
             .read_each(async |tx| {
                 let schema = tx.capabilities().dead_letter_schema().to_owned();
-                // In era B, every service of the database reads the same table.
+                // On 0.962.0, every service of the database reads the same table.
                 if !seen_schemas.insert(schema.clone()) {
                     return Ok(None);
                 }

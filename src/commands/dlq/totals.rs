@@ -109,7 +109,7 @@ pub(super) async fn count_if_cheap(
     let mut seen_schemas = BTreeSet::new();
     let outcome = store
         .read_each(async |tx| {
-            // In era B, every service of the database reads the same table.
+            // On 0.962.0, every service of the database reads the same table.
             if seen_schemas.insert(tx.capabilities().dead_letter_schema().to_owned()) {
                 tx.set_timeout(COUNT_TIMEOUT).await?;
                 totals.merge(counts::count_statuses(tx, filter).await?);

@@ -15,10 +15,8 @@ use crate::store::{DecodedRow, ReadTx};
 /// Finds the dead letters, work rows and other objects that have this id.
 pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<HitGroup>> {
     let mut groups = Vec::new();
-    if tx.capabilities().has_dead_letters() {
-        let hits = read_dead_letter_hits(tx, id).await?;
-        groups.extend(group::group_hits(tx, SearchPlace::DeadLetters, hits).await?);
-    }
+    let hits = read_dead_letter_hits(tx, id).await?;
+    groups.extend(group::group_hits(tx, SearchPlace::DeadLetters, hits).await?);
 
     for (key, row) in work_rows::fetch_by_id(tx, &[id]).await? {
         let hit = match row {

@@ -196,7 +196,7 @@ impl FindArgs {
             let time_share = deadline.saturating_duration_since(Instant::now()) / services_left;
             services_done += 1;
 
-            // In era B, every service of the database reads the same table.
+            // On 0.962.0, every service of the database reads the same table.
             let with_dead_letters =
                 seen_homes.insert(tx.capabilities().dead_letter_schema().to_owned());
             self.search_service(tx, query, Instant::now() + time_share, with_dead_letters)

@@ -303,11 +303,6 @@ async fn search_related(
         let searched = context
             .store
             .read_each(async |tx| {
-                if source == CorrelationSource::DeadLetters && !tx.capabilities().has_dead_letters()
-                {
-                    return Ok(None);
-                }
-
                 let until = *deadline.get_or_insert_with(|| std::time::Instant::now() + timeout);
                 let related =
                     journey::find_related(tx, source, correlation, around_millis, until).await?;

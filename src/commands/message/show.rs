@@ -9,7 +9,6 @@ use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::domain::change::ChangeAction;
 use crate::domain::correlation::Correlation;
-use crate::domain::diagnosis::UNSUPPORTED_SERVICE;
 use crate::domain::redact::RawErrors;
 use crate::domain::tables::WorkTable;
 use crate::domain::trace::{MessageTrace, TimelineEntry};
@@ -165,9 +164,6 @@ impl TracedMessage {
         remarks.extend(read_indirect_delays(tx, &trace, &service).await?);
         if was_damaged(tx, &trace).await? {
             remarks.push(damage::WAS_DAMAGED.to_owned());
-        }
-        if !trace.keeps_dead_letters {
-            remarks.push(UNSUPPORTED_SERVICE.to_owned());
         }
 
         Ok(Self {

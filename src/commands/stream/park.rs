@@ -114,10 +114,6 @@ fn in_stream(stream: Uuid) -> MessageFilter {
 /// Whether the stream has a parked message, and how many of its dead letters nobody has stopped.
 async fn read_stream(tx: &mut ReadTx<'_>, stream: Uuid) -> Result<(bool, u64)> {
     let is_parked = !parks::find_parked_streams(tx, &[stream]).await?.is_empty();
-    if !tx.capabilities().has_dead_letters() {
-        return Ok((is_parked, 0));
-    }
-
     let filter = DeadLetterFilter {
         messages: in_stream(stream),
         statuses: vec![StatusFilter::Undecided],

@@ -7,7 +7,7 @@ INSERT INTO whizbang_operator.operations (operation_id, action, service, actor, 
 SELECT operation_id, 'park', current_schema(), 'maria@oncall-2', 'maria', 'oncall-2',
        'finance has cancelled this duplicate; anyone on call may dead-letter it', 'INC-2041', '{"ids": 1}', '{"until": "infinity"}',
        ARRAY['whizbang', 'park', event_id::text, '--reason', 'finance has cancelled this duplicate; anyone on call may dead-letter it', '--ticket', 'INC-2041'],
-       '0.11.0', 'E+', at
+       '0.12.0', '0.4457.0', at
 FROM operation;
 
 INSERT INTO whizbang_operator.items (operation_id, ordinal, named, source_table, message_id, stream_id, result, before, after)

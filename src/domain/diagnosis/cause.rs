@@ -426,10 +426,7 @@ fn find_projection_obstacle(
     if row.table != WorkTable::Perspective {
         return None;
     }
-    if circumstances.has_projection_partitions
-        && row.partition_number.is_none()
-        && circumstances.effective_owner(facts).is_none()
-    {
+    if row.partition_number.is_none() && circumstances.effective_owner(facts).is_none() {
         return Some(ClaimObstacle::NoPartition);
     }
 

@@ -12,6 +12,7 @@ use crate::domain::attempt_limit::RetryEnd;
 use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::postponement::Operator;
+use crate::domain::release::Rules;
 use crate::domain::row_wait::RowWait;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -56,24 +57,7 @@ pub struct ServiceCircumstances {
     pub crowded_queues: Vec<CrowdedQueue>,
     /// The owners of the partitions. Empty if the service has no partition map.
     pub partitions: Vec<OwnedPartitions>,
-    /// Whether an outbox row that waits to be grouped with others blocks its followers
-    /// (facts §6.16).
-    pub grouped_rows_block: bool,
-    /// Whether the outbox's worker stops a stream when one of its messages fails (facts §18.1).
-    pub stops_stream_at_failure: bool,
-    /// Whether ids decide which unstored events wait for each other (facts §20.3).
-    pub sorts_by_id: bool,
-    /// Whether the inbox is split, which changes its indexes.
-    pub has_split_inbox: bool,
-    /// Whether an inbox row without a stream may never run (facts §4).
-    pub skips_streamless_rows: bool,
-    /// Whether a stream's owner counts only while it is live, and in the outbox and the inbox only
-    /// while it has the stream's lease (facts §17.2).
-    pub ignores_lapsed_owners: bool,
-    /// Whether projection items have a partition at all (facts §1.4).
-    pub has_projection_partitions: bool,
-    /// Whether the service keeps no dead letters (facts §0, era A).
-    pub lacks_dead_letters: bool,
+    pub rules: Rules,
     /// Whether there is an audit log that this role can't read, so that parks are unknown.
     pub is_audit_log_hidden: bool,
 }
@@ -403,9 +387,7 @@ impl ServiceCircumstances {
         let mut claimers = Vec::new();
         for (rank, instance) in ranked.into_iter().enumerate() {
             let is_its_share = match facts.row.partition_number {
-                None => {
-                    facts.row.table != WorkTable::Perspective || !self.has_projection_partitions
-                }
+                None => facts.row.table != WorkTable::Perspective,
                 Some(partition) => {
                     i32::try_from(rank).is_ok_and(|rank| partition % claimer_count == rank)
                 }
@@ -426,7 +408,7 @@ impl ServiceCircumstances {
             || owner.lease_expiry.is_some_and(|expiry| expiry > self.now());
         let has_lapsed = !(self.is_live(owner.instance_id) && has_lease);
 
-        if has_lapsed && self.ignores_lapsed_owners {
+        if has_lapsed && self.rules.ignores_lapsed_owners {
             None
         } else {
             Some(owner)
@@ -440,20 +422,15 @@ impl ServiceCircumstances {
 
     /// Whether the service works, but may never run an inbox row without a stream (facts §18.3).
     pub fn may_skip_streamless_rows(&self) -> bool {
-        self.skips_streamless_rows && self.standstill_reason().is_none()
+        self.rules.skips_streamless_rows && self.standstill_reason().is_none()
     }
 
-    /// Whether the service has dead letters. One without them is unsupported.
-    pub fn has_dead_letters(&self) -> bool {
-        !self.lacks_dead_letters
-    }
-
-    /// Checks whether claims of inbox rows without a stream are restricted (facts §4, era D).
+    /// Checks whether claims of inbox rows without a stream are restricted (facts §4).
     ///
     /// Returns `None` if they are not, and `Some(None)` if no instance can claim such rows. If only
     /// one instance owns streams, it still claims its share, and the result is `Some(Some(rank))`.
     pub fn streamless_claim_limit(&self) -> Option<Option<usize>> {
-        if !self.skips_streamless_rows || self.stream_holders.is_empty() {
+        if !self.rules.skips_streamless_rows || self.stream_holders.is_empty() {
             return None;
         }
 
@@ -486,8 +463,8 @@ impl ServiceCircumstances {
     fn is_excluded_by_owner(&self, facts: &RowFacts, instance: Uuid) -> bool {
         let Some(owner) = self.effective_owner(facts) else {
             // The ownership test uses NOT IN, which for a NULL stream is true only if the list is
-            // empty (facts §4, era D).
-            return self.skips_streamless_rows
+            // empty (facts §4).
+            return self.rules.skips_streamless_rows
                 && facts.row.table == WorkTable::Inbox
                 && facts.row.stream_id.is_none()
                 && self.stream_holders.iter().any(|holder| *holder != instance);

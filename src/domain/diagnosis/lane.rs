@@ -178,7 +178,7 @@ pub fn is_blocking(row: &WorkRow, circumstances: &ServiceCircumstances) -> bool 
     let is_scheduled_later = row.scheduled_for.is_some_and(|time| time > now);
     match row.table {
         WorkTable::Outbox => {
-            let in_line = row.coalesce_group.is_none() || circumstances.grouped_rows_block;
+            let in_line = row.coalesce_group.is_none() || circumstances.rules.grouped_rows_block;
             row.stream_id.is_some() && row.processed_at.is_none() && in_line && is_scheduled_later
         }
         WorkTable::Inbox => {
@@ -318,7 +318,7 @@ fn can_be_overtaken(
     counts: &LaneCounts,
     circumstances: &ServiceCircumstances,
 ) -> bool {
-    let stops_at_failure = circumstances.stops_stream_at_failure;
+    let stops_at_failure = circumstances.rules.stops_stream_at_failure;
     counts.followers != Some(0)
         && !head.has_no_attempts_left()
         && overtaking::can_be_overtaken(&head.row, stops_at_failure, circumstances.now())

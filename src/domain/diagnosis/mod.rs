@@ -38,6 +38,5 @@ pub use lane::{
 };
 pub use outage::{BROKER_IS_UNREACHABLE, BrokerOutage, UnsentMessages};
 pub use remedy::{LaneAction, LaneRemedy, RemedyKind, advise_on_lane, advise_on_row};
-pub use service::UNSUPPORTED_SERVICE;
 pub use survey::{LaneSurvey, SurveyScope, SurveyedStreams};
 pub use wording::describe_queue;

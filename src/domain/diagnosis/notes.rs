@@ -29,7 +29,7 @@ pub(super) fn build_notes(
     let needs_forecast = !head_facts.row.is_rejected_by_broker();
     let can_be_overtaken = can_be_overtaken && needs_forecast;
     let mut notes = describe_overtaking(head_facts, can_be_overtaken, counts, circumstances.now());
-    if circumstances.sorts_by_id && head_facts.row.is_unstored && counts.blockers > 0 {
+    if circumstances.rules.sorts_by_id && head_facts.row.is_unstored && counts.blockers > 0 {
         notes.push(overtaking::LOWER_ID_CAVEAT.to_owned());
     }
 

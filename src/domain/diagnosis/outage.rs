@@ -36,13 +36,13 @@ pub struct UnsentMessages {
 pub struct BrokerOutage {
     /// One of the oldest messages that the service holds.
     pub message_id: Uuid,
-    has_dead_letters: bool,
+    can_dead_letter: bool,
 }
 
 impl BrokerOutage {
     /// What the end of the outage will bring, in whole sentences.
     pub fn forecast(self) -> &'static str {
-        if self.has_dead_letters {
+        if self.can_dead_letter {
             "When the broker returns, the service may dead-letter some messages without sending \
              them. You can then replay those."
         } else {
@@ -84,7 +84,7 @@ impl ServiceCircumstances {
         } else if streams >= MIN_STREAMS {
             self.broker_outage = Some(BrokerOutage {
                 message_id: oldest.oldest_id,
-                has_dead_letters: self.has_dead_letters(),
+                can_dead_letter: self.rules.can_dead_letter,
             });
         }
     }

@@ -13,10 +13,6 @@ use crate::base::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
 
-/// The warning about a service without dead letters, which repeats its reports (facts §6.26).
-pub const UNSUPPORTED_SERVICE: &str = "this service's version of Whizbang is unsupported, and its \
-                                       worker may overwrite a change";
-
 /// The advice for messages that are overdue for grouping.
 pub(super) const LATE_GROUPING_ADVICE: &str =
     "check the service's log to see why the coalesce worker is late";
@@ -59,7 +55,6 @@ impl ServiceCircumstances {
     /// commands name `service`, which is set if several services were read.
     pub fn service_problems(&self, service: Option<&str>) -> Vec<String> {
         let problems = [
-            (!self.has_dead_letters()).then(|| UNSUPPORTED_SERVICE.to_owned()),
             self.starved_inbox_note(service),
             self.unstamped_events_note(),
             self.orphaned_partitions_note(),

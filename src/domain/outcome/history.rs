@@ -11,6 +11,7 @@ use crate::domain::change::ChangeAction;
 use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::incarnation::NEVER_RAN;
 use crate::domain::recorded::Recorded;
+use crate::domain::release::Rules;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 
@@ -101,8 +102,7 @@ pub struct MessageHistory {
 
 /// How the service closes dead letters, and when it deletes unhandled messages (facts §6.11).
 pub struct ServiceRules {
-    /// Whether a dead letter is closed only when its requeued message is finished.
-    pub follows_message: bool,
+    pub release: Rules,
     /// The message types that have a handler, or `None` if unknown.
     pub handled_types: Option<BTreeSet<String>>,
     /// Messages requeued before this time are past the inbox's retention.
@@ -219,6 +219,7 @@ impl MessageHistory {
     fn linked_status(&self, rules: &ServiceRules) -> Option<RecoveryStatus> {
         let status = self.letters.recovery_status?;
         rules
+            .release
             .follows_message
             .then_some(RecoveryStatus::from_i32(status))
     }

@@ -7,7 +7,8 @@ use std::rc::Rc;
 use uuid::Uuid;
 
 use super::ownership::DeadLetterOwner;
-use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::release::Rules;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{SourceTable, WorkTable};
 
@@ -77,8 +78,8 @@ pub fn replay_table(letter: &DeadLetter) -> Option<WorkTable> {
     letter.source_table.known().map(SourceTable::replay_table)
 }
 
-/// Whether only the service can requeue the message (facts §3.1, era E).
-pub fn needs_service_to_requeue(rules: RecoveryRules, letter: &DeadLetter) -> bool {
+/// Whether only the service can requeue the message (facts §3.1).
+pub fn needs_service_to_requeue(rules: Rules, letter: &DeadLetter) -> bool {
     rules.follows_message && replay_table(letter) == Some(WorkTable::Inbox)
 }
 

@@ -13,6 +13,7 @@ use crate::base::sentences::as_sentence;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::objection::{Objection, ObjectionCode, SuggestedFlag};
 use crate::domain::recovery_policy::policy_for;
+use crate::domain::release::Rules;
 use crate::domain::rerun::{
     self, AGAIN, ALLOW_LOSSY, ALLOW_OUT_OF_ORDER, MAX_INCARNATIONS, NEVER_STORED_REASONS,
     at_most_once_objection,
@@ -37,12 +38,7 @@ pub struct ReplayRules {
     pub reset_observations: bool,
     /// The server's time.
     pub now: Instant,
-    /// An inbox row without a stream may wait indefinitely (facts §4).
-    pub skips_streamless_rows: bool,
-    /// The service's own recovery requeues messages, and stays linked to them (facts §3.1, era E).
-    pub follows_message: bool,
-    /// The service sends, stores and runs the rows that it has leased together by their ids.
-    pub sorts_by_id: bool,
+    pub release: Rules,
     /// Whether the failures of an outage are excused from `max_incarnations`.
     pub includes_outage: bool,
 }
@@ -63,7 +59,7 @@ pub fn objections(
     objections.extend(state_objection(facts, rules));
     rerun::object_if_edited(&mut objections, facts.details.edited_copy);
     objections.extend(destination_objections(facts, restoration, rules));
-    if rules.follows_message && is_open && was_requeued(facts) {
+    if rules.release.follows_message && is_open && was_requeued(facts) {
         objections.push(already_ran_objection(
             &facts.choice.chosen.letter,
             facts.table,
@@ -147,7 +143,7 @@ fn state_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection>
             Some(given_up("it was given up by an operator"))
         }
         // A message that still waits, or has run, gets a separate objection.
-        (RecoveryStatus::RECOVERING, _) if rules.follows_message => None,
+        (RecoveryStatus::RECOVERING, _) if rules.release.follows_message => None,
         (RecoveryStatus::RECOVERING, _) => {
             let message = format!(
                 "The service started to requeue it, but did not finish. Hold it first with {}.",
@@ -207,11 +203,11 @@ fn already_recovered_objection(facts: &ReplayFacts) -> Objection {
 
 /// Finds the newer dead letter that superseded this one and was recovered (facts §6.32).
 ///
-/// Before era E, both would be marked as recovered. Giving the older one up later does not change
-/// what happened.
+/// Before 0.2624.0, both would be marked as recovered. Giving the older one up later does not
+/// change what happened.
 fn recovered_successor(facts: &ReplayFacts, rules: ReplayRules) -> Option<Uuid> {
     if facts.choice.chosen.is_superseded
-        || (rules.follows_message && facts.details.recovery_was_tried)
+        || (rules.release.follows_message && facts.details.recovery_was_tried)
     {
         facts.choice.recovered_since
     } else {
@@ -280,7 +276,7 @@ fn destination_objections(
 
     let reason = letter.failure_reason;
     // If the service never retries the message, `--allow-lossy` is the only way to run it.
-    if rules.follows_message
+    if rules.release.follows_message
         && table == WorkTable::Inbox
         && !facts.is_delegated_to_service
         && restoration.lost.contains(&"is_event")
@@ -290,7 +286,7 @@ fn destination_objections(
                        is running. Start one, or replay the message when the inbox contains \
                        another of this type.";
         objections.push(Objection::new(ObjectionCode::ServiceOnly, message));
-    } else if !rules.follows_message
+    } else if !rules.release.follows_message
         && NEVER_STORED_REASONS.contains(&reason)
         && details.event.is_none()
     {

@@ -1,6 +1,6 @@
 //! Decides which service owns a dead letter. Replaying into the wrong service loses the message.
 //!
-//! A schema can hold another service's dead letters: era B keeps them all in `public`, and the
+//! A schema can hold another service's dead letters: 0.962.0 keeps them all in `public`, and the
 //! migration out of there copied each into every schema (facts §0).
 
 /// The evidence of who owns a dead letter.

@@ -34,7 +34,7 @@ pub struct WaitingNeighbours {
     pub dead_letters_after: i64,
     /// The number of later rows that no worker has claimed.
     pub unclaimed_after: i64,
-    /// Rows with equal times are claimed in a fixed order, by position or id (facts §4, era D).
+    /// Rows with equal times are claimed in a fixed order, by position or id (facts §4).
     pub breaks_ties: bool,
 }
 

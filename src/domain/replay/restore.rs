@@ -42,12 +42,15 @@ impl ColumnRestoration {
     }
 }
 
-/// Works out which columns can be restored. `has_column` says whether the message's work table has
-/// a column.
-pub fn plan_restoration(
-    facts: &ReplayFacts,
-    has_column: impl Fn(&str) -> bool,
-) -> ColumnRestoration {
+/// Which of the columns that older services lack a work table has.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct LaterColumns {
+    pub has_priority: bool,
+    pub has_flags: bool,
+}
+
+/// Works out which columns can be restored.
+pub fn plan_restoration(facts: &ReplayFacts, columns: LaterColumns) -> ColumnRestoration {
     let details = &facts.details;
     let mut lost = Vec::new();
     let mut inferred = Vec::new();
@@ -62,7 +65,7 @@ pub fn plan_restoration(
     let has_saved_columns = details.saved_is_event.is_some();
     // The hops of a message tell its scope, source and priority (facts §3.6).
     let has_columns_or_hops = has_saved_columns || details.has_hops;
-    if has_column("priority") && !has_columns_or_hops {
+    if columns.has_priority && !has_columns_or_hops {
         lost.push("priority");
     }
 
@@ -89,7 +92,7 @@ pub fn plan_restoration(
         facts.typical_columns.is_event
     };
     let will_be_stored =
-        is_unstored && is_event == Some(true) && facts.stream_id.is_some() && has_column("flags");
+        is_unstored && is_event == Some(true) && facts.stream_id.is_some() && columns.has_flags;
 
     if will_be_stored && facts.typical_columns.flags.is_some() {
         inferred.push("flags");

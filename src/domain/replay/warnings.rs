@@ -133,8 +133,8 @@ fn unpublishable_id_warning(facts: &ReplayFacts) -> Option<Warning> {
 
 fn missing_stream_warning(facts: &ReplayFacts, rules: ReplayRules) -> Option<Warning> {
     let may_starve = facts.stream_id.is_none()
-        && rules.skips_streamless_rows
-        && (facts.is_delegated_to_service || !rules.follows_message);
+        && rules.release.skips_streamless_rows
+        && (facts.is_delegated_to_service || !rules.release.follows_message);
     if !may_starve {
         return None;
     }
@@ -210,7 +210,7 @@ fn unrecovered_copies_warning(facts: &ReplayFacts) -> Option<Warning> {
 }
 
 fn appended_event_warning(facts: &ReplayFacts, rules: ReplayRules) -> Option<Warning> {
-    let will_be_appended = rules.follows_message
+    let will_be_appended = rules.release.follows_message
         && facts.details.saved_is_event == Some(true)
         && facts.details.event.is_none()
         && facts.stream_id.is_some();

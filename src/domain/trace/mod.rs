@@ -16,6 +16,7 @@ use super::tables::WorkTable;
 use super::work_row::WorkRow;
 use crate::base::instant::Instant;
 use crate::domain::recorded::Recorded;
+use crate::domain::release::Rules;
 
 pub use outlook::QueueOutlook;
 pub use timeline::{TimelineEntry, TimelineRemark};
@@ -153,12 +154,7 @@ pub struct MessageTrace {
     pub operations: Vec<OperationItem>,
     /// The live instances. They are only fetched if a work row is leased.
     pub live_instances: BTreeSet<Uuid>,
-    /// Whether the service has a dead-letter table. Without one, it retries indefinitely.
-    pub keeps_dead_letters: bool,
-    /// Whether its projections wait for the commit sequence of an event.
-    pub has_commit_sequences: bool,
-    /// Whether it may never run an inbox row without a stream (facts §18.3).
-    pub may_skip_streamless_rows: bool,
+    pub rules: Rules,
     /// A sentence for each work row that could not be read.
     pub work_row_errors: Vec<String>,
     /// A sentence for each dead letter that could not be read.
@@ -182,7 +178,7 @@ impl MessageTrace {
             .filter(|item| item.action.is(ChangeAction::Purge))
     }
 
-    /// Whether there is any trace besides dead letters, which all services share in era B.
+    /// Whether there is any trace besides dead letters, which all services share on 0.962.0.
     pub fn has_more_than_dead_letters(&self) -> bool {
         !self.work_rows.is_empty()
             || !self.work_row_errors.is_empty()

@@ -127,7 +127,7 @@ impl MessageTrace {
     }
 
     fn is_skipped_for_lack_of_stream(&self, row: &WorkRow) -> bool {
-        self.may_skip_streamless_rows && row.table == WorkTable::Inbox && row.stream_id.is_none()
+        self.rules.skips_streamless_rows && row.table == WorkTable::Inbox && row.stream_id.is_none()
     }
 
     fn leased_outlook(
@@ -226,7 +226,7 @@ impl MessageTrace {
         };
         outlook.forecast.push(deletion);
         // `stream blocked` may be about another message of the stream, so name the way out here.
-        if self.keeps_dead_letters {
+        if self.rules.can_dead_letter {
             let way_out = "`promote` would keep it as a dead letter.";
             outlook.forecast.push(way_out.to_owned());
             outlook.needs_operator = true;

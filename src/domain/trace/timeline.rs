@@ -102,11 +102,7 @@ impl MessageTrace {
                 TimelineEntry::new(receipt.first_seen_at, "first seen", detail).captioned(caption),
             );
         }
-        entries.extend(
-            self.event
-                .as_ref()
-                .map(|event| event_entry(event, self.has_commit_sequences)),
-        );
+        entries.extend(self.event.as_ref().map(event_entry));
         for row in &self.work_rows {
             add_work_row(row, &mut entries);
         }
@@ -167,15 +163,14 @@ impl MessageTrace {
     }
 }
 
-fn event_entry(event: &StoredEvent, needs_sequence: bool) -> TimelineEntry {
+fn event_entry(event: &StoredEvent) -> TimelineEntry {
     let position = match event.version {
         Some(version) => format!("version {version} of its stream, "),
         None => String::new(),
     };
     let stamp = match event.commit_sequence {
         Some(sequence) => format!("commit {sequence}, "),
-        None if needs_sequence => "no commit sequence, so projections can't see it, ".to_owned(),
-        None => String::new(),
+        None => "no commit sequence, so projections can't see it, ".to_owned(),
     };
     let body = if event.has_body {
         "body stored"
@@ -188,16 +183,16 @@ fn event_entry(event: &StoredEvent, needs_sequence: bool) -> TimelineEntry {
     let detail = format!("{position}{stamp}{body}");
     TimelineEntry::new(event.created_at, "event stored", detail)
         .with_id(event.event_id)
-        .captioned(caption_event(event, needs_sequence))
+        .captioned(caption_event(event))
 }
 
-fn caption_event(event: &StoredEvent, needs_sequence: bool) -> String {
+fn caption_event(event: &StoredEvent) -> String {
     let mut caption = match event.version {
         Some(version) => format!("Stored as event {version} of its stream"),
         None => "Stored as an event".to_owned(),
     };
 
-    if needs_sequence && event.commit_sequence.is_none() {
+    if event.commit_sequence.is_none() {
         caption += ". Projections can't see it, because it has no commit sequence";
     }
     if !event.has_body && !event.is_ephemeral() {

@@ -217,8 +217,7 @@ impl ServiceCache {
         streams::find_blocked(tx, &filter, None, circumstances, limit).await
     }
 
-    /// Returns the dead-letter totals. Fails with [`ExitStatus::Schema`] if the service keeps no
-    /// dead letters.
+    /// Returns the dead-letter totals.
     pub async fn dead_letters(&mut self, tx: &mut ReadTx<'_>) -> Result<&DeadLetterVitals> {
         if let CacheEntry::Empty = self.dead_letters {
             let options = &self.options;

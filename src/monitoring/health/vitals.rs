@@ -123,11 +123,7 @@ impl ServiceVitals {
                 .clone_from(&streams.overdue_for_grouping);
         }
 
-        let dead_letters = match cache.dead_letters.get() {
-            // It is not an error for a service to keep no dead letters.
-            Err(error) if error.status() == ExitStatus::Schema => None,
-            _ => value_or_record_error(&cache.dead_letters, &mut errors),
-        };
+        let dead_letters = value_or_record_error(&cache.dead_letters, &mut errors);
         let is_empty = states.is_none() && circumstances.is_none() && dead_letters.is_none();
         if is_empty && !errors.is_empty() && table_locks.is_empty() {
             return Err(errors.swap_remove(0));

@@ -55,7 +55,7 @@ pub struct PendingSagaMessages {
     /// Rows that are parked indefinitely. They are left as they are, because someone chose that,
     /// and only a change can release them.
     pub(super) parked_ids: Vec<Uuid>,
-    /// Whether the service has a table for dead letters.
+    /// Whether the service can dead-letter them. Otherwise they are parked.
     can_be_promoted: bool,
 }
 
@@ -165,7 +165,7 @@ async fn read_pending(
         pending.types.insert(short_type(content));
     }
 
-    pending.can_be_promoted = tx.capabilities().has_dead_letters();
+    pending.can_be_promoted = tx.rules().can_dead_letter;
 
     Ok(pending)
 }

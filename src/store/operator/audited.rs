@@ -204,14 +204,14 @@ impl Store {
         self.require_full_view()?;
         let schema = self.scope().single_schema()?.map(str::to_owned);
         let progress = self.progress();
-        let trust = self.trust();
+        let trial_memory = self.trial_memory();
         let timeouts = self.timeouts();
 
         let read = self.begin(schema.as_deref(), access).await?;
         progress.mark_changing(spec.operation_id);
 
         let mut tx = AuditedTx::new(read, spec, mode);
-        tx.trust = trust;
+        tx.trial_memory = trial_memory;
         require_service(tx.capabilities(), schema.as_deref())?;
         tx.capabilities().require_audit_log_for(spec.action)?;
 

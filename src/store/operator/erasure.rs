@@ -37,7 +37,7 @@ pub struct StreamLeftovers {
     pub dead_letters: i64,
     /// The number of audit log items that hold a copy of a row.
     pub saved_rows: i64,
-    /// The number of its dead letters in `public`, where an upgrade from era B has left them.
+    /// The number of its dead letters in `public`, where an upgrade from 0.962.0 has left them.
     pub old_copies: i64,
 }
 
@@ -47,6 +47,11 @@ impl StreamLeftovers {
         self.dead_letters + self.saved_rows > 0
             || (self.old_copies > 0 && capabilities.has_unused_old_dead_letters())
     }
+}
+
+/// Whether the service marks the streams that it has purged, and the role can read that.
+pub fn can_find_purged_streams(tx: &ReadTx<'_>) -> bool {
+    tx.can_check(PURGE_MARKERS)
 }
 
 /// Counts the remaining data of each purged stream among `streams`. If `streams` is `None`, finds

@@ -46,9 +46,9 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, spec: &OperationSpec
     let service = tx.capabilities().service.clone();
     // A migration may find no service.
     let era = if service.is_empty() {
-        ""
+        String::new()
     } else {
-        tx.capabilities().era()
+        tx.capabilities().release.name()
     };
 
     let start = statement(START)

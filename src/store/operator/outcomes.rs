@@ -110,10 +110,6 @@ async fn fetch_letter_traces(
     operation: Uuid,
     changes: &[ChangedMessage],
 ) -> Result<BTreeMap<i32, LetterTraces>> {
-    if !tx.capabilities().has_dead_letters() {
-        return Ok(BTreeMap::new());
-    }
-
     let query = statement(LETTERS)
         .param("operation", operation)
         .param("ordinals", column(changes, |it| it.ordinal))
@@ -173,7 +169,7 @@ async fn add_receptor_records(tx: &mut ReadTx<'_>, histories: &mut [MessageHisto
 
 async fn fetch_rules(tx: &mut ReadTx<'_>, histories: &[MessageHistory]) -> Result<ServiceRules> {
     let mut rules = ServiceRules {
-        follows_message: tx.capabilities().recovery_rules().follows_message,
+        release: tx.rules(),
         handled_types: None,
         expired_before: tx.now(),
     };

@@ -196,7 +196,7 @@ pub async fn find_items_with_added_events(
     operation: Uuid,
     item_ordinals: &[i32],
 ) -> Result<BTreeSet<i32>> {
-    if item_ordinals.is_empty() || !tx.capabilities().recovery_rules().follows_message {
+    if item_ordinals.is_empty() || !tx.rules().follows_message {
         return Ok(BTreeSet::new());
     }
 
@@ -224,7 +224,7 @@ pub async fn find_items_with_rewinds(
     operation: Uuid,
     item_ordinals: &[i32],
 ) -> Result<BTreeSet<i32>> {
-    if item_ordinals.is_empty() || !tx.capabilities().recovery_rules().follows_message {
+    if item_ordinals.is_empty() || !tx.rules().follows_message {
         return Ok(BTreeSet::new());
     }
 

@@ -76,7 +76,7 @@ impl Store {
             // The database has no service schema, so there is no era either.
             view_json(spec, service, "")
         } else {
-            view_json(spec, &capabilities.service, capabilities.era())
+            view_json(spec, &capabilities.service, &capabilities.release.name())
         };
         let record = statement(RECORD).param("view", Json(view)).param(
             "message_count",

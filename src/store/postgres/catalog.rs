@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::domain::attempt_limit::AttemptLimits;
+use crate::domain::release::{Release, Rules};
 
 /// The tables, functions and grants of one service's schema, as detected at the start of a
 /// transaction.
@@ -12,6 +13,10 @@ pub struct Capabilities {
     pub service: String,
     /// Every schema of the database that has wh_outbox.
     pub services: Vec<String>,
+    /// The row of the table of releases that the catalog's marker has chosen.
+    pub release: Release,
+    /// The rules of that release, without those that its driver has broken or a trial has disproved.
+    pub rules: Rules,
     /// Unqualified table names. Columns are listed only for tables whose columns whizbang adapts
     /// to.
     pub tables: BTreeMap<String, BTreeSet<String>>,
@@ -20,7 +25,7 @@ pub struct Capabilities {
     /// Unrecognized triggers and columns with defaults, which may affect inserts into the service's
     /// tables.
     pub unknown_objects: Vec<String>,
-    /// Era B: the dead letters are in `public`, shared by all services of the database.
+    /// The dead letters are in `public`, shared by all services of the database, as before 0.1024.0.
     pub dead_letters_in_public: bool,
     /// The other services that keep their dead letters in the same table.
     pub shares_dead_letters_with: Vec<String>,
@@ -51,6 +56,8 @@ pub struct Capabilities {
     pub audit_schema: AuditSchema,
     /// The services that are marked as production, if a statement before the probe has read them.
     pub marked_services: Option<Vec<String>>,
+    /// This role may insert into the service's outbox.
+    pub may_write_queues: bool,
     /// This role may record changes of its own.
     pub may_record_operations: bool,
     /// This role may read the operation records.

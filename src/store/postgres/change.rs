@@ -7,8 +7,8 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::read::ReadTx;
-use super::session::SchemaTrust;
 use super::statement::Statement;
+use super::trial_memory::TrialMemory;
 use crate::domain::change::{Actor, ChangeAction};
 use crate::domain::stream_hold::StreamHold;
 use crate::domain::tables::WorkTable;
@@ -69,7 +69,7 @@ pub struct AuditedTx<'c> {
     pub(in crate::store) has_audit_record: bool,
     /// Whether this transaction stores a plan.
     pub(in crate::store) saves_plan: bool,
-    pub(in crate::store) trust: SchemaTrust,
+    pub(in crate::store) trial_memory: TrialMemory,
     /// The rows that are locked only to keep their streams in order.
     pub(in crate::store) held_rows: BTreeMap<WorkTable, BTreeSet<Uuid>>,
     pub(in crate::store) failed_holds: BTreeMap<Uuid, StreamHold>,
@@ -113,7 +113,7 @@ impl<'c> AuditedTx<'c> {
             recorded_ordinals: BTreeSet::new(),
             has_audit_record: false,
             saves_plan: false,
-            trust: SchemaTrust::default(),
+            trial_memory: TrialMemory::default(),
             held_rows: BTreeMap::new(),
             failed_holds: BTreeMap::new(),
         }

@@ -24,4 +24,5 @@ pub(super) mod session;
 pub(super) mod silence;
 pub mod sql_text;
 pub(super) mod statement;
+pub(super) mod trial_memory;
 pub(super) mod waits;

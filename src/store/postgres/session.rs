@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use sqlx::postgres::PgRow;
@@ -23,9 +22,13 @@ use super::read::ReadTx;
 use super::remembered::RememberedReads;
 use super::silence::{Channel, WatchedConnection};
 use super::sql_text::{replace_parameters, strip_comments};
+use super::trial_memory::TrialMemory;
 use super::waits::{ServerWait, WaitEvent, WaitListener};
 use crate::base::instant::Instant;
 use crate::domain::attempt_limit::AttemptLimits;
+use crate::domain::release::HoldRule;
+use crate::domain::release::trial::TrialRule;
+use crate::domain::release::version::ServiceVersion;
 use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::ConnectTarget;
@@ -45,21 +48,6 @@ pub struct StoreTimeouts {
     pub statement: Duration,
     /// `lock_timeout` of every transaction.
     pub lock: Duration,
-}
-
-/// Whether changes are allowed in a schema with unknown objects. Shared by all connections of a
-/// command.
-#[derive(Clone, Debug, Default)]
-pub(in crate::store) struct SchemaTrust(Arc<AtomicBool>);
-
-impl SchemaTrust {
-    pub fn grant(&self) {
-        self.0.store(true, Ordering::Relaxed);
-    }
-
-    pub fn is_granted(&self) -> bool {
-        self.0.load(Ordering::Relaxed)
-    }
 }
 
 /// Rewrites our SQL for a schema with these capabilities.
@@ -96,10 +84,8 @@ pub struct Store {
     /// When a connection was last given up as silent.
     silence_ended_at: Option<std::time::Instant>,
     server_now: Option<Instant>,
-    trust: SchemaTrust,
+    trial_memory: TrialMemory,
     bounds: ScanBounds,
-    /// The unknown schema objects that transactions have found so far.
-    unknown_objects: BTreeSet<String>,
     /// The estimated row count of each table, for each service that has been read so far.
     estimated_rows: BTreeMap<String, BTreeMap<String, i64>>,
     /// The services read so far whose dead letters are in `public`.
@@ -144,9 +130,8 @@ impl Store {
             connection: None,
             silence_ended_at: None,
             server_now: None,
-            trust: SchemaTrust::default(),
+            trial_memory: TrialMemory::default(),
             bounds: ScanBounds::default(),
-            unknown_objects: BTreeSet::new(),
             estimated_rows: BTreeMap::new(),
             services_using_public: BTreeSet::new(),
             denied_objects: SharedNotes::default(),
@@ -169,7 +154,7 @@ impl Store {
     /// Creates a store with its own connection to the same server.
     pub fn new_connection(&self) -> Self {
         Self {
-            trust: self.trust.clone(),
+            trial_memory: self.trial_memory.clone(),
             denied_objects: self.denied_objects.clone(),
             partial_view: self.partial_view,
             attempt_limits: self.attempt_limits,
@@ -202,24 +187,25 @@ impl Store {
         }
     }
 
-    /// Allows changes in a schema with unknown objects, even if its trial run would fail.
+    /// Allows a change although a trial has disproved a rule that it relies on.
     pub fn allow_unknown_schema(&self) {
-        self.trust.grant();
+        self.trial_memory.lock().is_overridden = true;
     }
 
-    pub(in crate::store) fn trust(&self) -> SchemaTrust {
-        self.trust.clone()
+    pub(in crate::store) fn trial_memory(&self) -> TrialMemory {
+        self.trial_memory.clone()
     }
 
-    /// The unrecognized objects in the schemas used so far.
-    pub fn unknown_objects(&self) -> &BTreeSet<String> {
-        &self.unknown_objects
+    /// The service's version, if a change has found that its rules are only assumed. Only the first
+    /// call returns it.
+    pub fn take_assumed_version(&self) -> Option<ServiceVersion> {
+        self.trial_memory.take_assumption()
     }
 
     /// The services whose rows have been listed under `schema`. There is at least one.
     ///
-    /// That is the service of this name, except that era B lists dead letters under `public`, which
-    /// all services share (facts §0). A transaction needs a real service.
+    /// That is the service of this name, except that the oldest releases list dead letters under
+    /// `public`, which all services share (facts §0). A transaction needs a real service.
     pub fn services_listed_under(&self, schema: &str) -> Vec<String> {
         if schema == "public" && !self.services_using_public.is_empty() {
             Vec::from_iter(self.services_using_public.iter().cloned())
@@ -395,6 +381,9 @@ impl Store {
         let (now, backend, mut capabilities) = self.probe_or_reconnect(begin, schema).await?;
         capabilities.has_partial_view = self.partial_view && access == TxAccess::Read;
         capabilities.configured_limits = self.attempt_limits;
+        if self.trial_memory.has_disproved(TrialRule::StreamHold) {
+            capabilities.rules.holds_stream = HoldRule::Unknown;
+        }
         self.on_standby = capabilities.is_standby;
         if capabilities.dead_letters_in_public || capabilities.service == "public" {
             self.services_using_public
@@ -406,7 +395,6 @@ impl Store {
         let Self {
             connection: Some(connection),
             server_now,
-            unknown_objects,
             estimated_rows,
             denied_objects,
             probe,
@@ -416,7 +404,6 @@ impl Store {
             return Err(Error::bug("the connection is gone"));
         };
 
-        unknown_objects.extend(capabilities.unknown_objects.iter().cloned());
         estimated_rows.insert(
             capabilities.service.clone(),
             capabilities.estimated_rows.clone(),

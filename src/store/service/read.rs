@@ -1,6 +1,6 @@
 //! The store's entry points for reading, and the choice of the service's schema.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
@@ -138,7 +138,7 @@ pub(in crate::store) fn require_service(
     }
 
     if !capabilities.service.is_empty() {
-        return capabilities.require_library_tables();
+        return capabilities.require_supported_schema();
     }
 
     if capabilities.services.is_empty() {
@@ -171,8 +171,8 @@ fn no_service_error() -> Error {
     ))
 }
 
-/// Chooses a service, and returns its capabilities. Its relations include those that era B left in
-/// public.
+/// Chooses a service, and returns its capabilities. Its relations include those that older releases
+/// keep in public.
 fn choose_service(relations: Vec<CatalogRelation>, wanted: WantedService<'_>) -> Capabilities {
     let schemas_with = |table: &str| -> BTreeSet<&str> {
         relations
@@ -202,8 +202,8 @@ fn choose_service(relations: Vec<CatalogRelation>, wanted: WantedService<'_>) ->
     let mut capabilities = operator_capabilities(&relations);
     capabilities.services = services.iter().map(|&schema| schema.to_owned()).collect();
     if let Some(service) = chosen {
-        add_service_tables(&mut capabilities, &relations, service);
-        add_relation_details(&mut capabilities, &relations, service);
+        add_service_relations(&mut capabilities, &relations, service);
+        capabilities.detect_release();
 
         let with_dead_letters = schemas_with(DEAD_LETTERS);
         let uses_public_table = |schema: &str| {
@@ -269,72 +269,54 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
     }
 }
 
-/// Adds the service's tables, and determines where its dead letters are.
-fn add_service_tables(
+/// Adds the service's relations with their grants, sizes and unknown objects, and determines where
+/// its dead letters are.
+fn add_service_relations(
     capabilities: &mut Capabilities,
     relations: &[CatalogRelation],
     service: &str,
 ) {
-    let mut tables = tables_in(relations, service);
-    let public_tables = tables_in(relations, "public");
-
-    if service != "public" && public_tables.contains_key(DEAD_LETTERS) {
-        if tables.contains_key(DEAD_LETTERS) {
-            capabilities.dead_letters_left_in_public = true;
-        } else {
-            capabilities.dead_letters_in_public = true;
-            for (name, columns) in public_tables {
-                tables.entry(name).or_insert(columns);
-            }
-        }
+    let exists = |schema: &str, name: &str| {
+        let mut relations = relations.iter();
+        relations.any(|it| it.schema == schema && it.relation == name)
+    };
+    if service != "public" && exists("public", DEAD_LETTERS) {
+        capabilities.dead_letters_left_in_public = exists(service, DEAD_LETTERS);
+        capabilities.dead_letters_in_public = !capabilities.dead_letters_left_in_public;
     }
-
     capabilities.service = service.to_owned();
-    capabilities.tables = tables;
-}
 
-/// Adds the grants, sizes and unknown objects of the service's relations.
-fn add_relation_details(
-    capabilities: &mut Capabilities,
-    relations: &[CatalogRelation],
-    service: &str,
-) {
     for relation in relations {
+        let name = &relation.relation;
         let is_own = relation.schema == service;
-        if is_own && !relation.is_usable {
-            capabilities.is_locked_out = true;
-        }
-        if is_own && relation.is_granted() {
-            capabilities
-                .granted_objects
-                .insert(relation.relation.clone());
-        }
-
-        let is_shared_dead_letters = capabilities.dead_letters_in_public
+        let is_shared = capabilities.dead_letters_in_public
             && relation.schema == "public"
-            && relation.relation == DEAD_LETTERS;
-        if is_own || is_shared_dead_letters {
-            capabilities.has_filtered_tables |= relation.is_filtered;
-            capabilities
-                .unknown_objects
-                .extend(relation.unknown_objects());
-            capabilities
-                .estimated_rows
-                .insert(relation.relation.clone(), relation.estimated_rows);
+            && SHARED_TABLES.contains(&name.as_str())
+            && !exists(service, name);
+        if !is_own && !is_shared {
+            continue;
         }
-    }
-}
 
-/// The columns of each relation in `schema`.
-fn tables_in(relations: &[CatalogRelation], schema: &str) -> BTreeMap<String, BTreeSet<String>> {
-    relations
-        .iter()
-        .filter(|relation| relation.schema == schema)
-        .map(|relation| (relation.relation.clone(), relation.columns.clone()))
-        .collect()
+        let columns = relation.columns.clone();
+        capabilities.tables.insert(name.clone(), columns);
+        let row_count = relation.estimated_rows;
+        capabilities.estimated_rows.insert(name.clone(), row_count);
+        let unknown_objects = relation.unknown_objects();
+        capabilities.unknown_objects.extend(unknown_objects);
+
+        if relation.is_granted() {
+            capabilities.granted_objects.insert(name.clone());
+        }
+        capabilities.is_locked_out |= is_own && !relation.is_usable;
+        capabilities.has_filtered_tables |= relation.is_filtered;
+        capabilities.may_write_queues |= name == "wh_outbox" && relation.is_insertable;
+    }
 }
 
 const DEAD_LETTERS: &str = "wh_dead_letters";
+/// The tables that all services keep in `public` before 0.1024.0. Any other table there belongs to
+/// the service of that schema, which may run another release.
+const SHARED_TABLES: [&str; 3] = [DEAD_LETTERS, "wh_settings", "wh_log"];
 const OPERATOR_SCHEMA: &str = "whizbang_operator";
 
 /// A table or view in a possible service schema. Columns are listed only if we adapt to them.
@@ -481,9 +463,27 @@ mod tests {
         };
         let own = choose_service(relations(), named("o"));
         assert!(!own.dead_letters_in_public);
-        assert!(own.has_dead_letters());
         assert!(own.dead_letters_left_in_public);
         assert_eq!(choose_service(relations(), named("x")).service, "");
+    }
+
+    #[test]
+    fn an_old_service_uses_only_the_shared_tables_of_public() {
+        let readable = |name| CatalogRelation {
+            is_readable: true,
+            ..relation("public", name)
+        };
+        let relations = vec![
+            relation("o", "wh_outbox"),
+            readable("wh_dead_letters"),
+            readable("wh_settings"),
+            readable("wh_inbox_state"),
+        ];
+
+        let old = choose_service(relations, named("o"));
+
+        assert!(old.can_read("wh_settings"));
+        assert_eq!(old.release.name(), "0.958.0");
     }
 
     #[test]

@@ -169,8 +169,7 @@ async fn fetch_dead_letters(
     only_open: bool,
 ) -> Result<Option<Vec<DeadLetterError>>> {
     let schema = tx.capabilities();
-    if !schema.has_dead_letters() || partial_reads::row_limit(tx, TablePart::DeadLetters).is_some()
-    {
+    if partial_reads::row_limit(tx, TablePart::DeadLetters).is_some() {
         return Ok(None);
     }
 

@@ -1,117 +1,187 @@
-//! A schema newer than this version: reads keep working, and changes first test how the service
-//! behaves.
+//! Services whose rules are only assumed. Reads say nothing about that, and a change first tries
+//! the rules that it relies on.
 
+use serde_json::Value;
 use uuid::Uuid;
 
 use crate::support::change::change;
 use crate::support::command::{Output, Whizbang};
-use crate::support::data::WorkTable;
+use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-fn run(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db).args(args).run()
+const ASSUMPTION: &str = "Whizbang 0.9500.0 is newer";
+
+/// Makes the service's recovery give up, and nothing else.
+const BREAK_RECOVERY: &str = "
+    CREATE OR REPLACE FUNCTION wh_recover_dead_letter(p_dead_letter_id uuid, p_partition_count integer)
+    RETURNS boolean LANGUAGE sql AS 'SELECT false'";
+
+fn run(db: &TestDatabase, line: &str) -> Output {
+    Whizbang::new(db).args(line.split(' ')).run()
 }
 
-/// Runs `doctor`. Returns its output, and the JSON pointer of its row about unknown parts of the
-/// schema.
-fn doctor(db: &TestDatabase) -> (Output, String) {
-    let output = run(db, &["doctor", "-o", "json"]).expect_status(0);
-    let index = output.json()["data"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .position(|row| row["check"] == "unknown-schema")
-        .unwrap();
-    (output, format!("/data/{index}"))
+async fn record_version(db: &TestDatabase, version: &str) {
+    db.execute(&format!(
+        "INSERT INTO wh_schema_versions (library_version) VALUES ('{version}')"
+    ))
+    .await;
 }
 
-/// Asserts the status that `doctor` gives the schema, and adds its finding to the snapshot.
-#[track_caller]
-fn assert_doctor_finds(screens: &mut Screens, db: &TestDatabase, status: &str) {
-    let (output, pointer) = doctor(db);
-    let report = output.json();
-    let row = report.pointer(&pointer).unwrap();
+/// The findings of `doctor` about the release, one on each line.
+fn release_findings(db: &TestDatabase) -> String {
+    let report = run(db, "doctor -o json").json();
+    let checks = ["era", "trial", "unknown-schema", "dead-lettering"];
+    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
 
-    assert_eq!(row["status"], status);
-    screens.add_part(
-        &output,
-        "finding of unknown-schema",
-        row["finding"].as_str().unwrap(),
-    );
+    let mut lines = Vec::new();
+    for row in report["data"].as_array().unwrap() {
+        if checks.iter().any(|check| row["check"] == *check) {
+            let cells = ["check", "status", "finding", "remedy"].map(|name| text(&row[name]));
+            lines.push(cells.join(" | ").trim_end_matches([' ', '|']).to_owned());
+        }
+    }
+    lines.join("\n")
 }
 
-#[suite::test(any_era(V0_2603, StandAlone))]
-async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
+#[suite::test(era(V0_4521))]
+async fn doctor_names_the_version_that_was_recorded_last(db: TestDatabase) {
     let mut screens = Screens::new();
+    for version in ["0.4457.0", "0.4600.0-alpha.3", "0.9500.0", "0.2626.0", "?"] {
+        record_version(&db, version).await;
+        screens.add_text(version, release_findings(&db));
+    }
+
+    // These two releases have the same SQL, so the upgrade leaves no row.
+    record_version(&db, "0.4457.0").await;
+    let instance = Row::live_instance().column("library_version", "0.4521.0+8c1f2e7");
+    db.insert(instance).await;
+    db.execute("UPDATE wh_service_instances SET started_at = now()")
+        .await;
+    assert!(release_findings(&db).contains("runs Whizbang 0.4521.0"));
+}
+
+#[suite::test(quick, era(StandAlone))]
+async fn only_a_change_mentions_a_newer_release(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    record_version(&db, "0.9500.0").await;
     db.execute("ALTER TABLE wh_outbox ADD COLUMN tier int NOT NULL DEFAULT 7")
         .await;
 
-    let list = run(&db, &["poison", "list"]).expect_status(0);
-    screens.add(&list);
+    assert_eq!(run(&db, "check").expect_status(0).stderr, "");
+    for line in ["overview", "dlq list", "poison list", "stream blocked"] {
+        let output = run(&db, line).expect_status(0);
+        assert!(!output.stderr.contains("doctor"), "{}", output.stderr);
+        assert!(!output.stderr.contains(ASSUMPTION), "{}", output.stderr);
+    }
 
-    assert_doctor_finds(&mut screens, &db, "warning");
+    let id = db.insert(Row::outbox()).await.to_string();
+    for args in [
+        ["promote", &id, "--generation=1"],
+        ["replay", &id, "--allow-out-of-order"],
+    ] {
+        let output = change(&db, &args).run().expect_status(0);
+        assert_eq!(output.stderr.matches(ASSUMPTION).count(), 1);
+    }
+    assert_eq!(db.scalar::<i32>("SELECT tier FROM wh_outbox").await, 7);
 
-    let before = db.checksum_wh_tables().await;
-    doctor(&db);
-    assert_eq!(
-        db.checksum_wh_tables().await,
-        before,
-        "nothing stays of a trial"
-    );
-
-    let id = db.insert(Row::outbox()).await;
-    change(&db, &["promote", "--generation", "1", &id.to_string()])
-        .run()
-        .expect_status(0);
-    change(&db, &["replay", "--allow-out-of-order", &id.to_string()])
-        .run()
-        .expect_status(0);
-
-    let tier: i32 = db
-        .scalar(&format!(
-            "SELECT tier FROM wh_outbox WHERE message_id = '{id}'"
-        ))
-        .await;
-
-    assert_eq!(tier, 7);
+    let quiet = change(&db, &["park", &id, "--quiet"]).run();
+    assert!(!quiet.expect_status(0).stderr.contains(ASSUMPTION));
 }
 
-#[suite::test(quick, each_era(V0_2603, StandAlone))]
-async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::StandAlone]);
-    // Add a trigger with an effect that no known trigger has.
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone))]
+async fn the_trial_passes_and_leaves_nothing_behind(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    db.insert(Row::outbox().stream(Uuid::now_v7())).await;
+    let before = db.checksum_wh_tables().await;
+
+    let findings = release_findings(&db);
+
+    assert!(!findings.contains("problem"), "{findings}");
+    assert!(findings.contains("confirmed dead-lettering"), "{findings}");
+    assert_eq!(db.checksum_wh_tables().await, before);
+}
+
+#[suite::test(quick, era(StandAlone))]
+async fn a_failed_trial_refuses_only_the_changes_that_rely_on_its_rule(db: TestDatabase) {
+    let mut screens = Screens::new();
+    db.execute(BREAK_RECOVERY).await;
+    record_version(&db, "0.9500.0").await;
+    screens.add_text("doctor", release_findings(&db));
+
+    let letter = DeadLetter::outbox_since_0_2624();
+    let letter = db.insert(letter).await.to_string();
+    let before = db.checksum_wh_tables().await;
+    screens.add(&change(&db, &["replay", &letter]).run().expect_status(7));
+    change(&db, &["dlq", "retry-by-service", &letter])
+        .run()
+        .expect_status(7);
+    assert_eq!(db.checksum_wh_tables().await, before);
+
+    let row = db.insert(Row::outbox()).await.to_string();
+    for args in [
+        &["dlq", "retry-by-service", &letter, "--allow-unknown-schema"][..],
+        &["dlq", "hold", &letter],
+        &["park", &row],
+        &["promote", &row, "--generation=1"],
+    ] {
+        change(&db, args).run().expect_status(0);
+    }
+}
+
+#[suite::test(era(StandAlone))]
+async fn a_stored_plan_is_not_applied_after_its_rule_has_changed(db: TestDatabase) {
+    let letter = DeadLetter::outbox_since_0_2624();
+    let letter = db.insert(letter).await.to_string();
+    let plan = change(&db, &["replay", &letter, "--plan-only", "-o", "json"]).run();
+    let plan = plan.expect_status(0).json()["summary"]["operation_id"].clone();
+
+    db.execute(BREAK_RECOVERY).await;
+    record_version(&db, "0.9500.0").await;
+
+    let apply = change(&db, &["operation", "apply", plan.as_str().unwrap()]).run();
+    apply.expect_status(7).assert_stderr_contains("in a trial");
+}
+
+#[suite::test(era(V0_4521))]
+async fn a_known_release_gets_a_trial_only_if_it_has_unknown_objects(db: TestDatabase) {
+    record_version(&db, "0.4521.0").await;
+    let letter = DeadLetter::outbox_since_0_2624();
+    let letter = db.insert(letter).await.to_string();
+    let retry = change(&db, &["dlq", "retry-by-service", &letter, "--dry-run"]);
+
+    db.execute(BREAK_RECOVERY).await;
+    assert!(!retry.run().expect_status(0).stderr.contains("assumes"));
+
+    db.execute("ALTER TABLE wh_outbox ADD COLUMN tier int NOT NULL DEFAULT 7")
+        .await;
+    retry.run().expect_status(7);
+}
+
+#[suite::test(era(StandAlone))]
+async fn a_reworded_note_fails_the_trial(db: TestDatabase) {
     db.execute(
-        "CREATE FUNCTION give_up() RETURNS trigger LANGUAGE plpgsql AS
-             'BEGIN NEW.recovery_status := 4; RETURN NEW; END';
-         CREATE TRIGGER give_up BEFORE UPDATE ON wh_dead_letters FOR EACH ROW
-           EXECUTE FUNCTION give_up()",
+        "CREATE FUNCTION reword() RETURNS trigger LANGUAGE plpgsql AS
+             'BEGIN NEW.operator_notes := replace(NEW.operator_notes, ''again'', ''anew'');
+                    RETURN NEW; END';
+         CREATE TRIGGER reword BEFORE UPDATE ON wh_dead_letters FOR EACH ROW
+           EXECUTE FUNCTION reword()",
     )
     .await;
 
-    assert_doctor_finds(&mut screens, &db, "problem");
+    Screens::new().add_text("doctor", release_findings(&db));
+}
 
-    let parked = db
-        .insert(Row::outbox().stream(Uuid::now_v7()))
-        .await
-        .to_string();
-    let before = db.checksum_wh_tables().await;
-    let refused = change(&db, &["park", &parked]).run().expect_status(7);
-    refused.assert_stderr_contains("--allow-unknown-schema");
-    assert_eq!(db.checksum_wh_tables().await, before);
+#[suite::test(era(StandAlone))]
+async fn doctor_claims_nothing_that_a_reader_cannot_try(db: TestDatabase) {
+    let (role, url) = db.create_role().await;
+    let grants = run(&db, &format!("migrate grants --read-only --role {role}"));
+    db.psql(&grants.expect_status(0).stdout).expect_status(0);
 
-    change(&db, &["park", "--allow-unknown-schema", &parked])
-        .run()
-        .expect_status(0);
-    let table = WorkTable::Outbox;
-    let parked: bool = db
-        .scalar(&format!(
-            "SELECT scheduled_for = 'infinity' FROM {}",
-            table.name()
-        ))
-        .await;
+    let doctor = Whizbang::without_database().args(["doctor", "--database-url", &url]);
+    let output = doctor.run();
 
-    assert!(parked);
+    output.assert_stdout_contains("weren't tried");
+    assert!(!output.stdout.contains("confirmed"), "{}", output.stdout);
 }

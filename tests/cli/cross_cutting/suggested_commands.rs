@@ -76,8 +76,8 @@ async fn lines_with_suggestions(db: &TestDatabase, twice: Uuid) -> Vec<Vec<Strin
         ("message", twice),
     ];
 
-    // From era E on, a recovering dead letter means that its message is requeued, so no command is
-    // suggested.
+    // From 0.2624.0 on, a recovering dead letter means that its message is requeued, so no command
+    // is suggested.
     if db.era() < Era::V0_2624 {
         changes.push(("replay", begun));
         reads.push(("dlq", begun));

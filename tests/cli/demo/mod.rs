@@ -141,7 +141,7 @@ fn the_demo_runs_on_the_schema_of_a_release() {
     demo.run(&["demo", "start"]).expect_status(0);
 
     let doctor = demo.run_on_profile(&["doctor", "--wide"]);
-    doctor.assert_stdout_contains("like that of Whizbang 0.4521.0");
+    doctor.assert_stdout_contains("runs Whizbang 0.4521.0");
     let generations = demo.run_on_profile(&["dlq", "histogram", "--by", "generation"]);
     generations.assert_stdout_contains("whizbang/0.4521.0");
 }

@@ -207,7 +207,7 @@ async fn due_does_not_promise_to_recover_into_an_unknown_table(db: TestDatabase)
     );
     screens.add_field(&output, "/data/0/outlook");
 
-    // The service cannot recover it either. Before era E, the attempt leaves it marked as
+    // The service cannot recover it either. Before 0.2624.0, the attempt leaves it marked as
     // recovering.
     let recovered: bool = db
         .scalar(&format!("SELECT recover_dead_letter('{id}')"))

@@ -86,7 +86,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     let odd = run(&db, &["dlq", "histogram", "--by", "colour"]).expect_status(2);
     odd.assert_stderr_contains("generation");
 
-    // In era B all services share one table, which must be counted only once.
+    // On 0.962.0 all services share one table, which must be counted only once.
     add_billing_service(&db).await;
     let all = histogram(&db, &["--all-schemas"]);
     assert_eq!(all.json()["summary"]["total"], 4);

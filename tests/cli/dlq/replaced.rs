@@ -1,4 +1,4 @@
-//! From era E on, a message that dies twice leaves a first dead letter that looks like an
+//! From 0.2624.0 on, a message that dies twice leaves a first dead letter that looks like an
 //! operator's hold, and that maintenance never deletes (facts §6.32).
 
 use uuid::Uuid;

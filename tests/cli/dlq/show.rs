@@ -52,7 +52,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
             (&json!("ann@desk"), &json!("on-hold"))
         );
 
-        // From era E on, the service holds a dead letter once a newer one supersedes it.
+        // From 0.2624.0 on, the service holds a dead letter once a newer one supersedes it.
         assert_eq!(
             rows[1]["recovery_status"],
             if db.era() >= Era::V0_2624 {
@@ -212,7 +212,8 @@ async fn copies_in_other_schemas_are_named(db: TestDatabase) {
     add_billing_service(&db).await;
     let source = format!("{}.wh_dead_letters", db.era().dead_letter_schema());
 
-    // Era B keeps dead letters in `public`, and a migrated service has its own copy (facts §0).
+    // Whizbang 0.962.0 keeps dead letters in `public`, and a migrated service has its own copy
+    // (facts §0).
     let copy = if db.era() == Era::V0_962 {
         BILLING
     } else {

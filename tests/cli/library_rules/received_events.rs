@@ -167,7 +167,8 @@ async fn a_very_old_event_is_not_renewed_past_its_followers(db: TestDatabase) {
     assert_eq!(run_service(&db).await, [1, 2]);
 }
 
-// Era S stores the events that it claims together by their ids, so a replay refuses them there.
+// Whizbang 0.4521.0 stores the events that it claims together by their ids, so a replay refuses
+// them there.
 #[suite::test(era(StandAlone))]
 async fn promoted_events_with_random_ids_return_in_their_order_of_arrival(db: TestDatabase) {
     let events = Message::events::<3>().map(|event| Message {

@@ -111,7 +111,7 @@ async fn a_large_table_without_an_index_is_skipped_with_a_warning(db: TestDataba
     .await;
 
     let mut large = vec!["wh_schedule_runs"];
-    // Era E has no such table.
+    // Whizbang 0.2624.0 has no such table.
     if db.era() < Era::V0_2624 {
         db.execute(
             "ALTER TABLE wh_receptor_processing ALTER COLUMN error SET STORAGE PLAIN;
@@ -156,8 +156,8 @@ async fn a_message_is_found_in_the_service_that_has_it(db: TestDatabase) {
     };
     assert_eq!(services(ours), ["orders_svc"]);
 
-    // In era B the dead letter is in `public`. In later eras, the service that stores it is listed
-    // too.
+    // On 0.962.0 the dead letter is in `public`. On later releases, the service that stores it is
+    // listed too.
     let expected = if db.era() == Era::V0_962 {
         vec![BILLING]
     } else {

@@ -314,7 +314,7 @@ async fn a_missing_event_body_is_distinguished_from_a_reaped_one(db: TestDatabas
     let mut screens = Screens::changing_in(&[Era::V0_1024]);
     let stream = Uuid::now_v7();
     if db.era() == Era::V0_962 {
-        // In era B the body is a NOT NULL column of the event store, so it cannot be missing.
+        // On 0.962.0 the body is a NOT NULL column of the event store, so it cannot be missing.
         let event = db
             .insert(Row::stored_event(stream, 1).column("commit_sequence", Value::Null))
             .await;

@@ -27,7 +27,7 @@ async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: T
     db.insert(row(parked_last, "-3h")).await;
     db.insert(row(parked_last, "-1h").parked()).await;
 
-    // Era B has no coalesce groups.
+    // Whizbang 0.962.0 has no coalesce groups.
     if db.era() != Era::V0_962 {
         db.insert(
             row(coalescing, "-3h")
@@ -40,7 +40,7 @@ async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: T
 
     let overview = first_json_record(&db, "overview");
 
-    // A row that waits to be coalesced blocks its stream only in era C (facts §6.16).
+    // A row that waits to be coalesced blocks its stream only on 0.1024.0 (facts §6.16).
     let expected = if db.era() == Era::V0_1024 { 4 } else { 3 };
     assert_eq!(overview["blocked_streams"], expected);
     assert_eq!(

@@ -35,7 +35,8 @@ async fn a_parked_outbox_row_blocks_its_followers_until_it_is_unparked(db: TestD
     let output = run_change(&db, 0, &["unpark", &text(head)]);
     screens.add_field(&output, "/data/0/message");
 
-    // Era D claims one row of a stream at a time, while earlier eras claim them all.
+    // Whizbang 0.2603.0 claims one row of a stream at a time, while earlier releases claim them
+    // all.
     let ran = worker
         .process_batch(WorkTable::Outbox, |_| RowOutcome::Done)
         .await;

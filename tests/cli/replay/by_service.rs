@@ -1,4 +1,4 @@
-//! Replay in eras E and E+, where the service's recovery preserves a message's attributes and keeps
+//! Replay from 0.2624.0 on, where the service's recovery preserves a message's attributes and keeps
 //! its dead letter linked to it.
 
 use serde_json::{Value, json};
@@ -378,7 +378,7 @@ async fn a_restore_request_is_left_to_the_service(db: TestDatabase) {
 
 #[suite::test(any_era(V0_4521, StandAlone))]
 async fn an_old_dead_letter_gets_back_what_its_envelope_says(db: TestDatabase) {
-    // This dead letter dates from before era E, when the service saved only a row's body.
+    // This dead letter dates from before 0.2624.0, when the service saved only a row's body.
     let message = Uuid::now_v7();
     let letter = db
         .insert(DeadLetter::outbox().source(message).with_tenant())

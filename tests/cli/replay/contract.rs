@@ -1,4 +1,4 @@
-//! Before era E, whizbang replays with its own statement. The result must equal that of the
+//! Before 0.2624.0, whizbang replays with its own statement. The result must equal that of the
 //! service's `recover_dead_letter`, except for the columns listed here.
 
 use uuid::Uuid;
@@ -62,7 +62,7 @@ async fn assert_same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uu
 }
 
 /// The columns expected to differ, besides the time: those that the service's recovery loses before
-/// era E.
+/// 0.2624.0.
 fn expected_differences<'a>(db: &TestDatabase, lost: &[&'a str]) -> Vec<&'a str> {
     let lost = if db.era() >= Era::V0_2624 {
         &[][..]
@@ -123,7 +123,7 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     );
 }
 
-// From era E on, only the service requeues inbox messages.
+// From 0.2624.0 on, only the service requeues inbox messages.
 #[suite::test(quick, each_era(V0_962, V0_1024, V0_2603))]
 async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
     let message = Uuid::now_v7();
@@ -182,7 +182,7 @@ async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
     assert_same_dead_letter(&db, &other, id).await;
 }
 
-/// The recovery of era B can't handle broker messages, so there is nothing to compare with.
+/// The recovery of 0.962.0 can't handle broker messages, so there is nothing to compare with.
 #[suite::test(era(V0_962))]
 async fn a_broker_message_gets_its_handler_in_era_b(db: TestDatabase) {
     let message = Uuid::now_v7();

@@ -73,7 +73,8 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
 
 #[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
-    // From era E on, the service itself holds the older dead letter when the message fails again.
+    // From 0.2624.0 on, the service itself holds the older dead letter when the message fails
+    // again.
     let held_by_newer = db.era() >= Era::V0_2624;
     // Each case has the older dead letter's status and disposition, and whether it could requeue
     // the message, now or once released.
@@ -193,7 +194,8 @@ async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
     }
 }
 
-/// From era E on, the first dead letter is left behind as held instead of recovered (facts §6.32).
+/// From 0.2624.0 on, the first dead letter is left behind as held instead of recovered (facts
+/// §6.32).
 #[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDatabase) {
     let flags = [

@@ -81,7 +81,7 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
 }
 
 /// Copies a dead letter to the other service, as happened when services stopped sharing the table
-/// of era B.
+/// of 0.962.0.
 async fn copy_dead_letter(db: &TestDatabase, letter: Uuid, from: &str, to: &str) {
     if db.era() != Era::V0_962 {
         db.execute(&format!(
@@ -98,7 +98,7 @@ async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
     for table in WorkTable::replayed_by_whizbang(db.era()) {
         let (message, letter) = promote_in(&db, BILLING, table).await;
         if db.era() != Era::V0_962 {
-            // After era B each service has its own dead-letter table, so the id is not found in
+            // After 0.962.0 each service has its own dead-letter table, so the id is not found in
             // this one.
             let output = replay_command(&db, &[letter], &[])
                 .run()
@@ -182,7 +182,7 @@ async fn another_services_dead_letter_is_refused(db: TestDatabase) {
     );
 }
 
-// From era E on, only the service requeues inbox messages.
+// From 0.2624.0 on, only the service requeues inbox messages.
 #[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn a_message_that_only_another_service_received_is_refused(db: TestDatabase) {
     add_second_service(&db).await;
@@ -217,7 +217,7 @@ async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDataba
     assert_eq!(expect_done_item(&db, letter, &[])["after"]["owner"], "own");
 }
 
-// From era E on, only the service requeues inbox messages.
+// From 0.2624.0 on, only the service requeues inbox messages.
 #[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;

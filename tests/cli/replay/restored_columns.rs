@@ -32,7 +32,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
     let id = db.insert(original).await;
     let before = fetch_row(&db, "wh_outbox", "message_id", id).await;
 
-    // From era E on, the message keeps its priority.
+    // From 0.2624.0 on, the message keeps its priority.
     let lowered = if db.era() >= Era::V0_2624 { 40 } else { 250 };
     for (flags, priority) in [
         (&[OUT_OF_ORDER][..], lowered),
@@ -86,7 +86,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
     }
 }
 
-// From era E on, only the service requeues inbox messages.
+// From 0.2624.0 on, only the service requeues inbox messages.
 #[suite::test(each_era(V0_962, V0_1024, V0_2603))]
 async fn a_promoted_inbox_row_comes_back_as_it_was(db: TestDatabase) {
     let original = Row::inbox()
@@ -263,7 +263,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
             let item = expect_done_item(&db, id, &[OUT_OF_ORDER]);
             assert_eq!(item["lost"], json!([]));
 
-            // From era E on, the service's store function decides how to say "none".
+            // From 0.2624.0 on, the service's store function decides how to say "none".
             let (metadata, scope) = match db.era() {
                 Era::V0_4521 | Era::StandAlone => (metadata, Some("null")),
                 _ => (metadata, scope),
@@ -395,7 +395,7 @@ async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
     );
 }
 
-// From era E on, only the service requeues inbox messages.
+// From 0.2624.0 on, only the service requeues inbox messages.
 #[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;
@@ -436,7 +436,7 @@ async fn a_lost_tenant_scope_needs_allow_lossy(db: TestDatabase) {
     }
 }
 
-// From era E on, only the service requeues inbox messages.
+// From 0.2624.0 on, only the service requeues inbox messages.
 #[suite::test(each_era(V0_962, V0_1024, V0_2603))]
 async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: TestDatabase) {
     for (age, kept) in [("-80h", true), ("-90h", false)] {

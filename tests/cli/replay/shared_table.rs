@@ -1,4 +1,4 @@
-//! In era B, the services of a database share one dead-letter table.
+//! On 0.962.0, the services of a database share one dead-letter table.
 
 use serde_json::Value;
 use uuid::Uuid;

@@ -1,4 +1,4 @@
-//! Inbox messages, which only the service can requeue from era E on.
+//! Inbox messages, which only the service can requeue from 0.2624.0 on.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! Before era E, the service's recovery damages the messages that it retries.
+//! Before 0.2624.0, the service's recovery damages the messages that it retries.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -31,7 +31,8 @@ fn run_check(db: &TestDatabase, name: &str) -> (Value, String) {
 
 #[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn the_overview_leads_to_the_repair_of_outbox_messages(db: TestDatabase) {
-    // Before era C, services share their dead letters, so the overview only points to the manual.
+    // Before 0.1024.0, services share their dead letters, so the overview only points to the
+    // manual.
     let mut screens = Screens::changing_in(&[Era::V0_1024]);
     let mut worker = Worker::start(&db).await;
     let [retried] = send_stream(&db).await;
@@ -81,8 +82,6 @@ async fn emit_next(db: &TestDatabase, streams: &mut [Vec<Message>]) {
 
 #[suite::test(era(V0_1024))]
 async fn the_repair_keeps_the_order_through_a_long_outage(db: TestDatabase) {
-    db.execute("ALTER TABLE wh_inbox ADD COLUMN priority integer NOT NULL DEFAULT 150")
-        .await;
     let mut service = LivingService::start(&db).await;
     service.broker = Broker::Failing;
     let mut streams = [

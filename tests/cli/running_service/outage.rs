@@ -164,13 +164,13 @@ fn follow_first_suggestion(db: &TestDatabase) -> Terminal {
         .spawn_on_terminal()
 }
 
-// In era B, a message's retries start again with each dead letter, so the service never stops.
+// On 0.962.0, a message's retries start again with each dead letter, so the service never stops.
 #[suite::test(any_era(V0_1024, V0_2603, StandAlone))]
 async fn the_first_suggestion_replays_a_small_outage_with_an_approver(db: TestDatabase) {
     replay_with_an_approver(&db, 200, 30).await;
 }
 
-// Each era takes minutes, so this runs only on C and E+.
+// Each era takes minutes, so this runs only on two.
 #[suite::test(full, each_era(V0_1024, StandAlone))]
 async fn the_suggestions_clear_a_large_outage_with_an_approver(db: TestDatabase) {
     let mut outage = replay_with_an_approver(&db, 2_000, 300).await;

@@ -1,11 +1,11 @@
 //! The arguments of `stream blocked`: ids of any kind, `--where`, `--wide` and `--schema`.
 
-use serde_json::{Value, json};
+use serde_json::json;
 use uuid::Uuid;
 
-use super::{fetch_lane, find_remedy, run};
+use super::{find_remedy, run};
 use crate::support::command::Whizbang;
-use crate::support::data::{DeadLetter, WorkTable};
+use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;

@@ -253,7 +253,8 @@ async fn insert_instances(db: &TestDatabase) -> Instances {
         .await;
     let gone = db.insert(Row::gone_instance()).await;
 
-    // In era D an inbox row without stream waits for the second instance, which owns some stream.
+    // On 0.2603.0 an inbox row without stream waits for the second instance, which owns some
+    // stream.
     let second = Row::live_instance()
         .id(Uuid::max())
         .column("last_heartbeat_at", time("1h"));

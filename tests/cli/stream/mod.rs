@@ -12,9 +12,9 @@ mod inbox_chain;
 mod odd_rows;
 mod outbox;
 mod perspective;
-mod release_2350;
 mod screens;
 mod show;
+mod streamless_rows;
 mod without_audit_log;
 
 use std::collections::BTreeSet;

@@ -241,8 +241,8 @@ async fn a_row_without_stream_is_never_blocked(db: TestDatabase) {
     assert_eq!(listed["summary"]["blocked"], 0);
 }
 
-/// A row that waits to be coalesced blocks its followers in era C, but not from era D on (facts
-/// §6.16).
+/// A row that waits to be coalesced blocks its followers on 0.1024.0, but not from 0.2603.0 on
+/// (facts §6.16).
 #[suite::test(each_era(V0_1024, V0_2603))]
 async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::V0_2603]);

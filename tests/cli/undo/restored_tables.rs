@@ -358,7 +358,7 @@ async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
         db.insert(letter().column("next_recovery_at", time("3h")))
             .await;
 
-        // From era E on, a recovering dead letter is not swept, because its message is already
+        // From 0.2624.0 on, a recovering dead letter is not swept, because its message is already
         // requeued.
         let status = if db.era() < Era::V0_2624 {
             RECOVERING

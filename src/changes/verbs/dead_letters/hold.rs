@@ -131,7 +131,7 @@ impl DeadLetterRule for HoldVerb {
         tx: &mut ReadTx<'_>,
         mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
-        let stays_held = tx.capabilities().recovery_rules().sweep_keeps_held;
+        let stays_held = tx.rules().sweep_keeps_held;
         let newer = dead_letters::find_uncovered(tx, &mut planned).await?;
 
         let may_end_at_restart =

@@ -22,10 +22,11 @@ use self::release_cohort::CohortOptions;
 use crate::base::instant::Instant;
 use crate::changes::{Locks, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
-use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::dead_letter::DeadLetter;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::other_id::{OtherId, not_found_message};
 use crate::domain::postponement::Operator;
+use crate::domain::release::Rules;
 use crate::domain::replay::choice::replay_table;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::WorkTable;
@@ -107,7 +108,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<R
     let mut planned = Vec::with_capacity(ids.len());
     for &id in ids {
         let mut item = match matches_by_id.remove(&id) {
-            Some(matches) => choose_dead_letter(id, matches, tx.capabilities().recovery_rules()),
+            Some(matches) => choose_dead_letter(id, matches, tx.rules()),
             None => PlannedItem::not_found(id, describe_unknown_id(id, other_matches.get(&id))),
         };
 
@@ -205,7 +206,7 @@ fn drop_superseded(candidates: &mut Vec<ResolvedLetter>) {
 fn choose_dead_letter(
     id: Uuid,
     matches: LetterMatches,
-    recovery: RecoveryRules,
+    rules: Rules,
 ) -> PlannedItem<ResolvedLetter> {
     if let Some(letter) = matches.unreadable.first() {
         // Refuse even if there are others, because the unreadable one may be the one that is meant.
@@ -213,7 +214,7 @@ fn choose_dead_letter(
     }
 
     let mut candidates = matches.resolved;
-    if recovery.follows_message {
+    if rules.follows_message {
         drop_superseded(&mut candidates);
     }
 
@@ -277,11 +278,11 @@ pub fn unreadable_item<F>(requested_id: Uuid, letter: &UnreadableLetter) -> Plan
 /// if there are several.
 async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
     let mut matches_by_id = dead_letters::resolve_ids(tx, ids).await?;
-    let recovery = tx.capabilities().recovery_rules();
+    let rules = tx.rules();
     let looked_up: Vec<PlannedItem<ResolvedLetter>> = ids
         .iter()
         .map(|&id| match matches_by_id.remove(&id) {
-            Some(matches) => choose_dead_letter(id, matches, recovery),
+            Some(matches) => choose_dead_letter(id, matches, rules),
             None => PlannedItem::not_found(id, not_found_message(id)),
         })
         .collect();

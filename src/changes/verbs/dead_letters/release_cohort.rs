@@ -60,7 +60,7 @@ impl DeadLetterRule for ReleaseCohortVerb {
         mut planned: Vec<PlannedItem<ResolvedLetter>>,
     ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let seconds = u64::try_from(self.options.stagger_seconds).unwrap_or_default();
-        let rules = tx.capabilities().recovery_rules();
+        let rules = tx.rules();
         let when = match seconds {
             0 => "now".to_owned(),
             _ => format!("within {}", format_exact(Duration::from_secs(seconds))),

@@ -86,13 +86,11 @@ impl DeadLetterRule for RetryByServiceVerb {
             let letter = &resolved.letter;
             item.objections
                 .extend(dead_letters::object_if_given_up(letter));
-            item.objections.extend(handover::object_if_never_recovered(
-                tx.capabilities().recovery_rules(),
-                letter,
-            ));
+            item.objections
+                .extend(handover::object_if_never_recovered(tx.rules(), letter));
 
             let reason = letter.failure_reason;
-            let rules = tx.capabilities().recovery_rules();
+            let rules = tx.rules();
             let step = RecoveryAttempts::ResetForInbox.next_step(rules, letter);
             let has_retry =
                 policy_for(reason).max_attempts > 0 && !matches!(step, PolicyStep::End { .. });

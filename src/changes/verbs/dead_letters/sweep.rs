@@ -72,7 +72,7 @@ impl DeadLetterRule for SweepVerb {
                 ));
             }
 
-            let step = RecoveryAttempts::Kept.next_step(tx.capabilities().recovery_rules(), letter);
+            let step = RecoveryAttempts::Kept.next_step(tx.rules(), letter);
             item.effects.extend(handover::describe_scan(step));
         }
 

@@ -12,10 +12,11 @@ use uuid::Uuid;
 
 use super::rerun;
 use crate::domain::change::PlannedItem;
-use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::dead_letter::DeadLetter;
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step, policy_for};
+use crate::domain::release::Rules;
 use crate::domain::replay::choice::{
     DeadLetterCandidate, DeadLetterConflict, conflict, is_unrecovered, needs_service_to_requeue,
     replay_table,
@@ -69,7 +70,7 @@ pub async fn check<F: AsRef<ResolvedLetter>>(
     attempts: RecoveryAttempts,
 ) -> Result<()> {
     object(tx, planned, requeue, attempts).await?;
-    let rules = tx.capabilities().recovery_rules();
+    let rules = tx.rules();
 
     for item in planned {
         // The warnings suggest a replay, which is no help if an objection cannot be overridden.
@@ -96,7 +97,7 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
     requeue: RequeueTime,
     attempts: RecoveryAttempts,
 ) -> Result<()> {
-    let rules = tx.capabilities().recovery_rules();
+    let rules = tx.rules();
     let requeue = |item: &PlannedItem<F>| {
         let letter = &item.facts.as_ref()?.as_ref().letter;
         Some(match attempts.next_step(rules, letter) {
@@ -119,7 +120,7 @@ pub async fn add_objections<F: AsRef<ResolvedLetter>>(
     letters: replay_owners::ReplayCandidates,
     attempts: RecoveryAttempts,
 ) -> Result<()> {
-    let rules = tx.capabilities().recovery_rules();
+    let rules = tx.rules();
     let has_several_services = tx.capabilities().services.len() > 1;
     let owners = by_dead_letter(letters.candidates);
     let ids: Vec<Uuid> = dead_letters_in(planned)
@@ -179,7 +180,7 @@ pub async fn add_objections<F: AsRef<ResolvedLetter>>(
 }
 
 /// Objects if the service's retry would damage the message of a dead letter.
-pub fn object_to_damage(rules: RecoveryRules, resolved: &ResolvedLetter) -> Option<Objection> {
+pub fn object_to_damage(rules: Rules, resolved: &ResolvedLetter) -> Option<Objection> {
     let letter = &resolved.letter;
     let way_out = format!(
         "run {} instead",
@@ -280,7 +281,7 @@ pub enum RecoveryAttempts {
 
 impl RecoveryAttempts {
     /// What the service's scan does with a dead letter after the handover.
-    pub fn next_step(self, rules: RecoveryRules, letter: &DeadLetter) -> PolicyStep {
+    pub fn next_step(self, rules: Rules, letter: &DeadLetter) -> PolicyStep {
         let attempts = match self {
             Self::Reset => 0,
             Self::ResetForInbox if needs_service_to_requeue(rules, letter) => 0,
@@ -421,7 +422,7 @@ fn by_dead_letter(candidates: Vec<DeadLetterCandidate>) -> BTreeMap<Uuid, DeadLe
 }
 
 /// Says how to run a message that the service won't retry.
-fn describe_way_out(rules: RecoveryRules, letter: &DeadLetter, step: PolicyStep) -> Option<Effect> {
+fn describe_way_out(rules: Rules, letter: &DeadLetter, step: PolicyStep) -> Option<Effect> {
     let PolicyStep::End { policy } = step else {
         return None;
     };
@@ -438,7 +439,7 @@ fn describe_way_out(rules: RecoveryRules, letter: &DeadLetter, step: PolicyStep)
 
 /// Describes the service's next step for a due dead letter, and the data that this step loses.
 fn describe_consequences(
-    rules: RecoveryRules,
+    rules: Rules,
     resolved: &ResolvedLetter,
     step: PolicyStep,
     loss: Option<Warning>,
@@ -474,7 +475,7 @@ fn describe_consequences(
 
 /// Says that the service's retry appends a message to its stream (facts §3.1), and suggests a replay
 /// if that avoids it. An older service does worse, which is refused.
-fn describe_recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> Option<Warning> {
+fn describe_recovery_risk(rules: Rules, letter: &DeadLetter) -> Option<Warning> {
     const RISK: &str = "Recovery by the service loses a message's position in its stream.";
 
     if !rules.follows_message {
@@ -492,7 +493,7 @@ fn describe_recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> Option<W
 }
 
 /// Objects if only the service can requeue the message, and its policy never does.
-pub fn object_if_never_recovered(rules: RecoveryRules, letter: &DeadLetter) -> Option<Objection> {
+pub fn object_if_never_recovered(rules: Rules, letter: &DeadLetter) -> Option<Objection> {
     let reason = letter.failure_reason;
     if needs_service_to_requeue(rules, letter) && policy_for(reason).max_attempts == 0 {
         let message = format!(

@@ -229,7 +229,7 @@ impl Verb for ImportVerb {
                     .as_ref()
                     .filter(|it| it.line.is_some() && it.is_due);
                 if let Some(source) = handed_over.and_then(|it| it.source_table.known()) {
-                    let rules = tx.capabilities().recovery_rules();
+                    let rules = tx.rules();
                     let way_out = "import it without --as-they-were, and then use `replay`";
                     let loses_scope = false;
                     item.objections.extend(damaging_retry_objection(

@@ -10,10 +10,11 @@ use crate::changes::Release;
 use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::audit_record::{EditRecord, ReplayRecord};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
-use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::dead_letter::DeadLetter;
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::Postponement;
+use crate::domain::release::Rules;
 use crate::domain::replay::facts::DeadLetterBody;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::WorkTable;
@@ -58,7 +59,7 @@ impl Verb for EditVerb {
         batch: ItemBatch<'_>,
     ) -> Result<Vec<PlannedItem<ReplayItem>>> {
         let mut planned = self.replay.plan_without_waves(tx, batch).await?;
-        object_to_uneditable(&mut planned, tx.capabilities().recovery_rules());
+        object_to_uneditable(&mut planned, tx.rules());
         for item in &mut planned {
             let Some(replay) = &item.facts else { continue };
             if replay.message.table == Some(WorkTable::Outbox) {
@@ -258,14 +259,14 @@ impl EditVerb {
 }
 
 /// Objects to messages without a body of their own, and to stored events (facts §18.10).
-pub fn object_to_uneditable(planned: &mut [PlannedItem<ReplayItem>], recovery: RecoveryRules) {
+pub fn object_to_uneditable(planned: &mut [PlannedItem<ReplayItem>], rules: Rules) {
     for item in planned {
         let Some(replay) = &item.facts else { continue };
         if replay.message.table == Some(WorkTable::Perspective) {
             let message = "a projection row only references an event, and events can't be edited";
             item.objections
                 .push(Objection::new(ObjectionCode::NoBody, message));
-        } else if recovery.follows_message && replay.message.table == Some(WorkTable::Inbox) {
+        } else if rules.follows_message && replay.message.table == Some(WorkTable::Inbox) {
             let message = "only the service can fully requeue an inbox message, and it doesn't \
                            accept an edited body";
             item.objections

@@ -75,7 +75,7 @@ pub(super) async fn hold(
 /// Whether this is a trial that calls the service's store functions. They lock a row of the stream,
 /// which our own INSERT doesn't.
 pub(super) fn is_trial_through_service(tx: &AuditedTx<'_>) -> bool {
-    tx.is_dry_run() && tx.capabilities().recovery_rules().follows_message
+    tx.is_dry_run() && tx.rules().follows_message
 }
 
 pub(super) async fn stop_trial_at_waiting_rows(
@@ -97,7 +97,7 @@ pub(super) async fn stop_trial_at_waiting_rows(
 
 /// For each work table, the streams whose waiting rows matter when these messages are requeued.
 fn streams_to_hold(tx: &ReadTx<'_>, items: &[&ReplayItem]) -> BTreeMap<WorkTable, Vec<Uuid>> {
-    let uses_store_functions = tx.capabilities().recovery_rules().follows_message;
+    let uses_store_functions = tx.rules().follows_message;
     // The service's store functions lock a row of the stream, wherever the message goes in it.
     let needs_hold = |item: &ReplayItem, table| match table {
         WorkTable::Outbox => item.joins_waiting_rows(),

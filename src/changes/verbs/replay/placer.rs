@@ -54,7 +54,7 @@ impl<'a> Placer<'a> {
         let original = details.before_image.and_then(|before| before.created_at);
         let kept = match table {
             // The service's function uses the current time.
-            Some(WorkTable::Inbox) if self.rules.follows_message => None,
+            Some(WorkTable::Inbox) if self.rules.release.follows_message => None,
             Some(WorkTable::Inbox) => original.filter(|&original| original > too_old_at),
             _ => original,
         };
@@ -94,7 +94,8 @@ impl<'a> Placer<'a> {
         items.sort_by_key(|item| item.neighbours.emission_rank);
         let unplaced = Vec::from_iter(items.iter().map(|item| to_unplaced(item)));
         let places = place_messages(&unplaced, self.limits.now, self.options.at_tail);
-        let has_ids_out_of_order = self.rules.sorts_by_id && do_ids_contradict_order(&unplaced);
+        let has_ids_out_of_order =
+            self.rules.release.sorts_by_id && do_ids_contradict_order(&unplaced);
 
         for (item, (placement, position)) in items.into_iter().zip(places) {
             item.message.placement = placement;
@@ -118,11 +119,13 @@ impl<'a> Placer<'a> {
             is_out_of_place |=
                 highest_ahead > message_id || self.order.has_waiting_id_out_of_order(id(item));
             highest_ahead = highest_ahead.max(message_id);
-            item.message.has_ids_out_of_order = self.rules.sorts_by_id && is_out_of_place;
+            item.message.has_ids_out_of_order = self.rules.release.sorts_by_id && is_out_of_place;
         }
 
         // An older inbox has no places, and the service chooses those of its own recoveries.
-        items.retain(|item| self.rules.follows_message && !item.message.is_delegated_to_service);
+        items.retain(|item| {
+            self.rules.release.follows_message && !item.message.is_delegated_to_service
+        });
         let gaps = Vec::from_iter(items.iter().filter_map(|item| gap(item)));
         let mut placements = place_arrivals(&gaps, self.limits);
 

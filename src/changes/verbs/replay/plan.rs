@@ -263,7 +263,7 @@ impl<'a> ReplayPlanner<'a> {
         let evidence = rerun::fetch_for_dead_letters(tx, ids.to_vec()).await?;
         let inbox_retention = service_settings::fetch_inbox_retention(tx).await?;
 
-        let follows_message = tx.capabilities().recovery_rules().follows_message;
+        let follows_message = tx.rules().follows_message;
         let has_inbox_letters = letters
             .iter()
             .any(|letter| replay_table(letter) == Some(WorkTable::Inbox));
@@ -287,9 +287,7 @@ impl<'a> ReplayPlanner<'a> {
                 max_incarnations: options.failure_limit(),
                 reset_observations: options.reset_observations,
                 now: tx.now(),
-                skips_streamless_rows: tx.capabilities().skips_streamless_rows(),
-                follows_message,
-                sorts_by_id: tx.capabilities().sorts_by_id(),
+                release: tx.rules(),
                 includes_outage: options.includes_outage,
             },
             capabilities: tx.capabilities().clone(),
@@ -400,7 +398,7 @@ impl<'a> ReplayPlanner<'a> {
             is_delegated_to_service: false,
             is_resent: self.options.overrides.resend && can_be_resent(letter),
             // The recovery of an older service turns events into commands, which spoils the proof.
-            was_dispatched: self.rules.follows_message && letter.failed_in_dispatch(),
+            was_dispatched: self.rules.release.follows_message && letter.failed_in_dispatch(),
             stream_id: letter.stream(),
             typical_columns: self.order.typical_columns(&letter.message_type),
             later_ran: self
@@ -421,10 +419,8 @@ impl<'a> ReplayPlanner<'a> {
             choice,
         };
 
-        let has_column = |name: &str| {
-            table.is_some_and(|table| self.capabilities.has_column(table.wh_name(), name))
-        };
-        let mut restoration = plan_restoration(&facts, has_column);
+        let columns = table.map(|table| self.capabilities.later_columns(table));
+        let mut restoration = plan_restoration(&facts, columns.unwrap_or_default());
         if self.hands_over(&facts, &restoration) {
             facts.is_delegated_to_service = true;
             restoration = ColumnRestoration::by_service();

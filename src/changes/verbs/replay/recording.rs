@@ -40,11 +40,11 @@ pub(super) enum ReplayRecording {
 
 impl ReplayRecording {
     pub fn choose(capabilities: &Capabilities, reopens_letters: bool) -> Self {
-        if capabilities.recovery_rules().follows_message {
+        if capabilities.rules.follows_message {
             Self::LeftToService
         } else if !reopens_letters
             && capabilities.unknown_objects.is_empty()
-            && !capabilities.has_claim_window(WorkTable::Outbox)
+            && !capabilities.rules.has_claim_window(WorkTable::Outbox)
         {
             Self::InOneStatement
         } else {

@@ -325,7 +325,7 @@ impl Verb for ReplayVerb {
         tx: &mut ReadTx<'_>,
         items: &[&PlannedItem<ReplayItem>],
     ) -> Result<Vec<ItemOutcome>> {
-        let is_left_to_service = tx.capabilities().recovery_rules().follows_message;
+        let is_left_to_service = tx.rules().follows_message;
         let mut images = BTreeMap::new();
         if is_left_to_service {
             let replays = items.iter().filter_map(|item| item.facts.as_ref());
@@ -522,7 +522,7 @@ impl ReplayVerb {
 
         let replays: Vec<MessageToRequeue> =
             items.iter().map(|item| to_requeue_message(item)).collect();
-        let inserted_ids = if tx.capabilities().recovery_rules().follows_message {
+        let inserted_ids = if tx.rules().follows_message {
             self.recover(tx, table, &replays).await?;
             replays.iter().map(|replay| replay.message_id).collect()
         } else {
@@ -570,7 +570,7 @@ impl ReplayVerb {
     ) -> Result<()> {
         // If the service's own function requeues the messages, it also updates their observation
         // counts.
-        let service_updates_counts = tx.capabilities().recovery_rules().follows_message;
+        let service_updates_counts = tx.rules().follows_message;
         let reset = self.options.reset_observations;
         if table == WorkTable::Inbox && (!service_updates_counts || reset) {
             let messages: Vec<Uuid> = items.iter().map(|item| message_id(item)).collect();

@@ -123,7 +123,7 @@ impl WaveRules<'_> {
         tx: &mut AuditedTx<'_>,
         requeued: &[&ReplayItem],
     ) -> Result<BTreeSet<Uuid>> {
-        if self.is_disabled || tx.is_dry_run() || !tx.capabilities().sorts_by_id() {
+        if self.is_disabled || tx.is_dry_run() || !tx.rules().sorts_by_id {
             return Ok(BTreeSet::new());
         }
 
@@ -162,7 +162,7 @@ pub(super) async fn object_behind_returned(
     planned: &mut [PlannedItem<ReplayItem>],
 ) -> Result<()> {
     let has_earlier_chunks = tx.chunk().is_some_and(|first_ordinal| first_ordinal > 0);
-    if !has_earlier_chunks || !tx.capabilities().sorts_by_id() {
+    if !has_earlier_chunks || !tx.rules().sorts_by_id {
         return Ok(());
     }
 

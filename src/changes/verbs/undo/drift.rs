@@ -104,7 +104,6 @@ impl RowDrift {
         }
 
         if settings.method != UndoMethod::RestoreRow {
-            tx.capabilities().require_dead_letters()?;
             let ordinals: Vec<i32> = items.map(|done| done.ordinal).collect();
             drift.letters =
                 result_check::compare_dead_letters(tx, settings.operation, &ordinals).await?;

@@ -251,7 +251,7 @@ async fn warn_about_id_order(
         row.is_unstored.then_some(row)
     }
 
-    if !tx.capabilities().sorts_by_id() {
+    if !tx.rules().sorts_by_id {
         return Ok(());
     }
     let rows = Vec::from_iter(planned.iter().filter_map(unstored_row));
@@ -284,14 +284,14 @@ fn plan_restored_row(
             .extend(attempt_limit::parked_past_limit_warning(
                 &row,
                 limit,
-                tx.capabilities(),
+                tx.rules(),
             ));
     }
 
     if settings.method == UndoMethod::ReinsertRow {
         // Renew the time of an old row, as a replay does, or the service would delete it at once
         // (facts §6.11). An event that isn't stored yet keeps its place for as long as it can.
-        let is_old = if row.is_unstored && tx.capabilities().has_inbox_chain() {
+        let is_old = if row.is_unstored && tx.rules().has_inbox_chain {
             retention::deletion_warning(&row, None, retention, now, None).is_some()
         } else {
             facts.table == WorkTable::Inbox && row.created_at <= stale_arrival(now, retention)
@@ -530,7 +530,7 @@ fn warn_about_restored_row(
             restored_schedule,
             retention,
             tx.now(),
-            tx.capabilities().has_dead_letters().then_some(promote),
+            tx.rules().can_dead_letter.then_some(promote),
         ));
     }
 }

@@ -133,7 +133,7 @@ pub(super) async fn hold_if_hazardous(
     let ids = Vec::from_iter(due.iter().filter_map(|item| item.dead_letter_id()));
     let letters = fetch_letters(tx, &ids).await?;
     let evidence = rerun::fetch_for_dead_letters(tx, ids).await?;
-    let rules = tx.capabilities().recovery_rules();
+    let rules = tx.rules();
 
     for item in due {
         let (Some(id), Some(facts)) = (item.dead_letter_id(), &mut item.facts) else {

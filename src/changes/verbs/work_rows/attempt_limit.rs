@@ -8,10 +8,10 @@ use super::rule::PlannedRow;
 use crate::domain::attempt_limit::AttemptLimit;
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
+use crate::domain::release::Rules;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::flags::at_least::at_least;
-use crate::store::service::schema::capabilities::Capabilities;
 
 pub const RESET_ATTEMPTS: &str = "--reset-attempts";
 
@@ -111,11 +111,11 @@ pub fn at_limit_warning(row: &WorkRow, limit: AttemptLimit) -> Option<Warning> {
 pub fn parked_past_limit_warning(
     row: &WorkRow,
     limit: AttemptLimit,
-    capabilities: &Capabilities,
+    rules: Rules,
 ) -> Option<Warning> {
     let is_exhausted =
         row.table == WorkTable::Inbox && limit.max().is_some_and(|max| row.attempts > max);
-    if !is_exhausted || !capabilities.has_function("wh_drop_exhausted_inbox_rows") {
+    if !is_exhausted || !rules.sweeps_exhausted_inbox_rows {
         return None;
     }
     Some(Warning::new(

@@ -15,12 +15,12 @@ use crate::domain::effect::Effect;
 use crate::domain::followers::{self, BlockingImpact, NextBlocker, QueuedRow};
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::overtaking;
+use crate::domain::release::Rules;
 use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::ReadTx;
-use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::work_rows::followers as store;
 
 const BLOCKING_MANY: &str = "They block the messages behind them until they run.";
@@ -32,9 +32,7 @@ pub struct StreamQueues {
     by_table: BTreeMap<WorkTable, BTreeMap<Uuid, Vec<QueuedRow>>>,
     /// What each of the changed rows does to its queue. Several warnings ask for that.
     impacts: BTreeMap<(WorkTable, Uuid), BlockingImpact>,
-    /// Whether a row that waits to be grouped blocks its followers.
-    grouped_rows_block: bool,
-    sorts_by_id: bool,
+    rules: Rules,
 }
 
 impl StreamQueues {
@@ -65,8 +63,7 @@ impl StreamQueues {
         let mut queues = Self {
             by_table,
             impacts: BTreeMap::new(),
-            grouped_rows_block: tx.capabilities().grouped_rows_block(),
-            sorts_by_id: tx.capabilities().sorts_by_id(),
+            rules: tx.rules(),
         };
         for row in rows {
             if let Some(impact) = queues.rows_behind(row, &BTreeSet::new()) {
@@ -140,22 +137,22 @@ impl StreamQueues {
         followers
     }
 
-    /// Says what postponing a row does to other messages.
+    /// Says what postponing a row until this time does to other messages.
     ///
     /// The effect announces that its followers are set aside, and is `None` if that depends on
     /// the rest of the queue.
     pub fn describe_postponing(
         &self,
         row: &WorkRow,
-        capabilities: &Capabilities,
+        until: Instant,
     ) -> (Option<Effect>, Vec<Warning>) {
-        let sets_aside = capabilities.has_claim_window(row.table)
+        let sets_aside = self.rules.has_claim_window(row.table)
             && self.follower_count(row) >= Some(crowded_from(row.table).unsigned_abs());
         let price =
             (sets_aside && row.table == WorkTable::Perspective).then(overtaking::set_aside_warning);
 
         let warnings = [
-            self.blocking_warning(row, capabilities),
+            self.blocking_warning(row, until),
             self.leased_followers_warning(row),
             self.narrowed_window_warning(row),
             price,
@@ -168,7 +165,7 @@ impl StreamQueues {
 
     /// Builds the warning for scheduling a row for later: either the followers that it blocks, or
     /// that later messages can overtake it.
-    fn blocking_warning(&self, row: &WorkRow, capabilities: &Capabilities) -> Option<Warning> {
+    fn blocking_warning(&self, row: &WorkRow, until: Instant) -> Option<Warning> {
         // A row without a stream has no followers.
         row.stream_id?;
         if row.coalesce_group.is_some() {
@@ -176,17 +173,24 @@ impl StreamQueues {
         }
 
         let stream = match row.table {
-            WorkTable::Inbox if row.is_unstored && capabilities.sorts_by_id() => {
+            WorkTable::Inbox if row.is_unstored && self.rules.sorts_by_id => {
                 return Some(overtaking::unstored_event_warning());
             }
             WorkTable::Inbox if row.is_unstored => "the later events of its stream",
-            WorkTable::Inbox => {
-                return Some(Warning::new(
-                    "It doesn't block its stream, so later messages can run before it.",
-                    "They don't block their streams, so later messages can run before them.",
-                ));
-            }
-            WorkTable::Outbox => "its stream",
+            WorkTable::Inbox => return Some(not_blocking_warning()),
+            WorkTable::Outbox => match self.rules.holds_stream.holds(row.status.is_failed(), until)
+            {
+                Some(true) => "its stream",
+                Some(false) => return Some(not_blocking_warning()),
+                None => {
+                    return Some(Warning::new(
+                        "Later messages may run before it, because this service doesn't hold a \
+                         stream as whizbang expects.",
+                        "Later messages may run before them, because this service doesn't hold a \
+                         stream as whizbang expects.",
+                    ));
+                }
+            },
             WorkTable::Perspective => return Some(overtaking::projection_warning()),
         };
 
@@ -240,7 +244,7 @@ impl StreamQueues {
             return self.id_order_warning(row, &BTreeSet::new());
         }
 
-        let stops_at_failure = tx.capabilities().stops_stream_at_failure();
+        let stops_at_failure = tx.rules().stops_stream_at_failure;
         let is_at_risk = self.may_have_followers(row)
             && overtaking::can_be_overtaken(row, stops_at_failure, tx.now());
         is_at_risk.then(overtaking::outbox_warning)
@@ -249,7 +253,7 @@ impl StreamQueues {
     /// Warns if an unstored event and its followers, apart from those in `removed`, will be
     /// reordered once it stops blocking them.
     pub fn id_order_warning(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Option<Warning> {
-        if !self.sorts_by_id || !row.is_unstored {
+        if !self.rules.sorts_by_id || !row.is_unstored {
             return None;
         }
 
@@ -289,9 +293,9 @@ impl StreamQueues {
 
     /// Whether the row can block its stream.
     ///
-    /// In most eras, a row that waits to be grouped cannot (facts §6.16).
+    /// On most releases, a row that waits to be grouped cannot (facts §6.16).
     fn can_block(&self, row: &WorkRow) -> bool {
-        let is_queued = row.coalesce_group.is_none() || self.grouped_rows_block;
+        let is_queued = row.coalesce_group.is_none() || self.rules.grouped_rows_block;
         row.can_have_followers() && is_queued
     }
 
@@ -341,6 +345,13 @@ impl StreamQueues {
             )),
         }
     }
+}
+
+fn not_blocking_warning() -> Warning {
+    Warning::new(
+        "It doesn't block its stream, so later messages can run before it.",
+        "They don't block their streams, so later messages can run before them.",
+    )
 }
 
 /// Warns about rows that stay blocked even after all ready items are changed.

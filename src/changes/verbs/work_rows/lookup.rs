@@ -86,7 +86,7 @@ pub(super) async fn find(
         .copied()
         .filter(|id| !rows_by_id.contains_key(id))
         .collect();
-    let dead_letter_matches = if missing.is_empty() || !tx.capabilities().has_dead_letters() {
+    let dead_letter_matches = if missing.is_empty() {
         BTreeMap::new()
     } else {
         dead_letters::resolve_ids(tx, &missing).await?

@@ -31,6 +31,7 @@ use crate::domain::change::PlannedItem;
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::overtaking;
+use crate::domain::release::Rules;
 use crate::domain::replay::warnings::streamless_warning;
 use crate::domain::rerun::at_most_once_objection;
 use crate::domain::tables::WorkTable;
@@ -40,7 +41,6 @@ use crate::flags::recorded::{self, overrides};
 use crate::invocation::suggest::command;
 use crate::store::ReadTx;
 use crate::store::service::messages::rejections;
-use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::streams::fetch_rows_with_context;
 use crate::store::service::work_rows::parks::ScheduleHistory;
 
@@ -208,7 +208,7 @@ pub fn coalescing_note(row: &WorkRow) -> Option<Warning> {
     ))
 }
 
-/// Objects to changing an inbox row of era D whose state row is missing (facts §1.3). `table` is
+/// Objects to changing an inbox row whose state row is missing (facts §1.3). `table` is
 /// the value of `--table`.
 pub fn object_if_state_missing(row: &WorkRow, table: Option<WorkTable>) -> Option<Objection> {
     if !row.is_state_missing {
@@ -267,20 +267,15 @@ fn wait_until(end: Instant) -> Effect {
 }
 
 /// Warns if a row may not be claimed although it is due and nothing blocks it (facts §4).
-pub fn claim_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<Warning> {
+pub fn claim_warning(row: &WorkRow, rules: Rules) -> Option<Warning> {
     match row.table {
-        WorkTable::Inbox if row.stream_id.is_none() && capabilities.skips_streamless_rows() => {
+        WorkTable::Inbox if row.stream_id.is_none() && rules.skips_streamless_rows => {
             Some(streamless_warning())
         }
-        WorkTable::Perspective
-            if row.partition_number.is_none()
-                && capabilities.has_column("wh_perspective_events", "partition_number") =>
-        {
-            Some(Warning::new(
-                "It has no partition, so only an instance that owns its stream can claim it.",
-                "They have no partition, so only instances that own their streams can claim them.",
-            ))
-        }
+        WorkTable::Perspective if row.partition_number.is_none() => Some(Warning::new(
+            "It has no partition, so only an instance that owns its stream can claim it.",
+            "They have no partition, so only instances that own their streams can claim them.",
+        )),
         _ => None,
     }
 }

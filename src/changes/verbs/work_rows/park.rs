@@ -99,9 +99,7 @@ impl ParkRule {
         };
 
         let limit = batch.limits.of(row.table);
-        if let Some(warning) =
-            attempt_limit::parked_past_limit_warning(row, limit, tx.capabilities())
-        {
+        if let Some(warning) = attempt_limit::parked_past_limit_warning(row, limit, tx.rules()) {
             let promote = work_rows::suggest_command("promote", row.message_id, batch.table);
             let message = format!(
                 "{} Use {promote} to hold it as a dead letter instead.",
@@ -205,7 +203,7 @@ impl WorkRowRule for ParkRule {
                 item.warnings.push(Warning::general(CANT_STOP_WORKER));
             }
 
-            let (forecast, warnings) = batch.queues.describe_postponing(row, tx.capabilities());
+            let (forecast, warnings) = batch.queues.describe_postponing(row, until);
             item.effects.extend(forecast);
             item.warnings.extend(warnings);
 

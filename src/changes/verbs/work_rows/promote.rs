@@ -17,12 +17,13 @@ use crate::changes::{self, done, not_done};
 use crate::domain::attempt_limit::AttemptLimits;
 use crate::domain::audit_record::PromoteRecord;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
-use crate::domain::dead_letter::{PLACEHOLDER_GENERATION, RecoveryRules};
+use crate::domain::dead_letter::PLACEHOLDER_GENERATION;
 use crate::domain::effect::Effect;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::objection::{Objection, ObjectionCode, Warning, WarningKind};
 use crate::domain::postponement::{ChangeEffect, Postponement, PostponementKind};
 use crate::domain::recovery_policy::next_step;
+use crate::domain::release::Rules;
 use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, damaging_retry_objection};
 use crate::domain::saga::closed::MessageStop;
 use crate::domain::status::Disposition;
@@ -177,7 +178,7 @@ impl PromoteRule {
     }
 
     /// Adds the objections and warnings that depend only on the row and the options.
-    fn check_row(&self, item: &mut PlannedItem<PlannedRow>, recovery: RecoveryRules) {
+    fn check_row(&self, item: &mut PlannedItem<PlannedRow>, rules: Rules) {
         let Some(PlannedRow {
             row,
             batch,
@@ -230,7 +231,7 @@ impl PromoteRule {
             let way_out = "promote it without --let-service-recover, and then use `replay`";
             let loses_scope = false;
             item.objections.extend(damaging_retry_objection(
-                recovery,
+                rules,
                 row.table,
                 loses_scope,
                 way_out,
@@ -247,7 +248,7 @@ impl PromoteRule {
             }
         }
 
-        if left_to_service && recovery.follows_message {
+        if left_to_service && rules.follows_message {
             if *new_schedule == Some(Instant::Infinity) {
                 item.warnings.push(Warning::new(
                     "It is parked, and will stay parked when the service requeues it.",
@@ -447,7 +448,7 @@ impl WorkRowRule for PromoteRule {
     }
 
     fn check_options(&self, tx: &ReadTx<'_>) -> Result<()> {
-        tx.capabilities().require_dead_letters()
+        tx.capabilities().require_dead_lettering()
     }
 
     async fn resolve_options(&self, tx: &mut ReadTx<'_>) -> Result<()> {
@@ -475,7 +476,7 @@ impl WorkRowRule for PromoteRule {
         let history =
             ScheduleHistory::fetch(tx, &Vec::from_iter(waiting.map(|row| row.message_id))).await?;
 
-        let recovery = tx.capabilities().recovery_rules();
+        let rules = tx.rules();
         for item in planned {
             let Some(PlannedRow {
                 row, new_schedule, ..
@@ -484,11 +485,11 @@ impl WorkRowRule for PromoteRule {
                 continue;
             };
             // The promotion ends our parks, so the service's recovery must not bring them back.
-            if recovery.follows_message && history.in_effect(row).is_some() {
+            if rules.follows_message && history.in_effect(row).is_some() {
                 *new_schedule = history.schedule_before_parks(row);
             }
             let unreplayable = unreplayable_reason(row, &missing_events);
-            self.check_row(item, recovery);
+            self.check_row(item, rules);
             if let Some(reason) = unreplayable {
                 item.warnings.push(Warning::new(
                     format!("It can't be replayed after it is promoted, because {reason}."),
@@ -554,8 +555,8 @@ impl WorkRowRule for PromoteRule {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &PlannedItem<PlannedRow>)],
     ) -> Result<Vec<ItemOutcome>> {
-        let recovery = tx.capabilities().recovery_rules();
-        self.may_have_moved_damaged.set(!recovery.follows_message);
+        let rules = tx.rules();
+        self.may_have_moved_damaged.set(!rules.follows_message);
 
         let mut moved = MoveResults::default();
         for table in WorkTable::ALL {

@@ -101,7 +101,7 @@ impl WorkRowRule for ReleaseLeaseRule {
                 batch.limits.of(row.table),
             ));
             item.warnings
-                .extend(work_rows::claim_warning(row, tx.capabilities()));
+                .extend(work_rows::claim_warning(row, tx.rules()));
 
             retention::renew_or_check(item, retention);
         }

@@ -85,7 +85,7 @@ async fn keep_followers_aside(
     table: WorkTable,
     streams: &[Uuid],
 ) -> Result<()> {
-    if !tx.capabilities().sets_aside(table) {
+    if !tx.rules().sets_aside(table) {
         return Ok(());
     }
 

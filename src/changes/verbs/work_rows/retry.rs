@@ -111,8 +111,8 @@ impl WorkRowRule for RetryRule {
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
             item.objections.extend(work_rows::object_if_coalescing(row));
-            if at.is_some() {
-                let (forecast, warnings) = batch.queues.describe_postponing(row, tx.capabilities());
+            if let Some(at) = at {
+                let (forecast, warnings) = batch.queues.describe_postponing(row, at);
                 item.effects.extend(forecast);
                 item.warnings.extend(warnings);
             }
@@ -120,7 +120,7 @@ impl WorkRowRule for RetryRule {
             item.warnings
                 .extend(batch.queues.overtaking_warning(row, tx));
             item.warnings
-                .extend(work_rows::claim_warning(row, tx.capabilities()));
+                .extend(work_rows::claim_warning(row, tx.rules()));
             retention::renew_or_check(item, retention);
             self.attempt_limit.check(item);
         }

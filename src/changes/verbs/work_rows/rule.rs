@@ -14,9 +14,7 @@ use crate::base::instant::Instant;
 use crate::changes::{ItemBatch, Locks, OnLocked, Release, RunnableMessage, Verb, done};
 use crate::domain::attempt_limit::{AttemptLimit, AttemptLimits};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
-use crate::domain::diagnosis::UNSUPPORTED_SERVICE;
 use crate::domain::effect::Effect;
-use crate::domain::objection::Warning;
 use crate::domain::postponement::Postponement;
 use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::saga::closed::MessageStop;
@@ -134,10 +132,10 @@ impl PlannedRow {
         self.batch.limits.of(self.row.table)
     }
 
-    /// The command that dead-letters the row, if the service has dead letters.
+    /// The command that dead-letters the row, if the service can do that.
     pub fn suggest_promote(&self) -> Option<String> {
         let promote = suggest_command("promote", self.row.message_id, self.batch.table);
-        self.batch.has_dead_letters.then_some(promote)
+        self.batch.can_dead_letter.then_some(promote)
     }
 
     /// Whether the row's own schedule lets it be claimed after the change.
@@ -152,7 +150,7 @@ pub struct RowBatch {
     pub table: Option<WorkTable>,
     pub now: Instant,
     pub queues: StreamQueues,
-    pub has_dead_letters: bool,
+    pub can_dead_letter: bool,
     pub limits: AttemptLimits,
 }
 
@@ -249,7 +247,7 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             table,
             now: tx.now(),
             queues,
-            has_dead_letters: tx.capabilities().has_dead_letters(),
+            can_dead_letter: tx.rules().can_dead_letter,
         });
         let unchanged = |row: WorkRow| PlannedRow {
             batch: Rc::clone(&batch),
@@ -278,11 +276,6 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             }
         }
         outage::warn_about_unsent(tx, &mut planned).await?;
-        if !batch.has_dead_letters {
-            for item in &mut planned {
-                item.warnings.push(Warning::general(UNSUPPORTED_SERVICE));
-            }
-        }
         Ok(planned)
     }
 

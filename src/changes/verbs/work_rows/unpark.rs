@@ -208,7 +208,7 @@ impl WorkRowRule for UnparkRule {
                     .extend(batch.queues.overtaking_warning(row, tx));
             }
             item.warnings
-                .extend(work_rows::claim_warning(row, tx.capabilities()));
+                .extend(work_rows::claim_warning(row, tx.rules()));
 
             retention::renew_or_check(item, retention);
             if self.trial.is_some() {

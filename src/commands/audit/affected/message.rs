@@ -104,11 +104,8 @@ impl AffectedMessage {
 
 /// Adds the types and tenants that the audit log lacks, from any row of the same message.
 pub(super) async fn look_up(tx: &mut ReadTx<'_>, messages: &mut [AffectedMessage]) -> Result<()> {
-    let mut letters = BTreeMap::new();
-    if tx.capabilities().has_dead_letters() {
-        let ids = Vec::from_iter(messages.iter().map(|message| message.recorded.message_id));
-        letters = dead_letters::resolve_ids(tx, &ids).await?;
-    }
+    let ids = Vec::from_iter(messages.iter().map(|message| message.recorded.message_id));
+    let letters = dead_letters::resolve_ids(tx, &ids).await?;
 
     let mut related_ids = Vec::new();
     for message in &*messages {

@@ -90,7 +90,7 @@ impl DueListing {
                 .insert(tx.capabilities().service.clone());
         }
 
-        if tx.capabilities().can_read("wh_dlq_probe_campaigns") && campaigns::has_any(tx).await? {
+        if campaigns::has_any(tx).await? {
             let cohorts = campaigns::list(tx, MAX_CAMPAIGNS)
                 .await?
                 .unwrap_or_default();
@@ -164,7 +164,7 @@ impl listing::PagedList for DueListing {
         _columns: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
         let now = tx.now();
-        let rules = tx.capabilities().recovery_rules();
+        let rules = tx.rules();
         self.scan_notes.insert(recovery_scan_note(rules));
         if after.is_none() {
             self.inspect_service(tx).await?;

@@ -294,7 +294,7 @@ async fn read_editable_body(
     id: Uuid,
 ) -> Result<Option<OriginalBody>> {
     let mut planned = guards::plan(tx, replay, ItemBatch::from_ids(&[id]), Some(guards)).await?;
-    object_to_uneditable(&mut planned, tx.capabilities().recovery_rules());
+    object_to_uneditable(&mut planned, tx.rules());
     // No instance has tried the copy, so its receptors will run.
     let is_ready = planned.iter().any(|item| {
         item.decisive_objections(&replay.overrides())

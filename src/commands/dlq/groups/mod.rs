@@ -346,7 +346,7 @@ async fn fetch_groups(
     with_work: bool,
     details: GroupDetails,
 ) -> Result<BTreeMap<String, ServiceGroups>> {
-    // In era B, every service of the database reads the same dead-letter table, but each has work
+    // On 0.962.0, every service of the database reads the same dead-letter table, but each has work
     // rows of its own.
     let mut groups_by_schema: BTreeMap<String, ServiceGroups> = BTreeMap::new();
     context

@@ -87,7 +87,7 @@ impl DlqShowArgs {
         let mut report = DeadLetterShowReport::default();
         let mut seen_homes = BTreeSet::new();
         for letters in services {
-            // In era B, every service of the database reads the same table.
+            // On 0.962.0, every service of the database reads the same table.
             if seen_homes.insert(letters.home.clone()) {
                 report.add(letters, &replays, payload.as_ref());
             }
@@ -304,7 +304,7 @@ impl DeadLetterDetails {
         Self {
             read_from: letters.service.clone(),
             next: incarnation.letter.next_recovery,
-            is_damaged_by_retry: letters.recovery.damages(&incarnation.letter.source_table)
+            is_damaged_by_retry: letters.rules.damages(&incarnation.letter.source_table)
                 && status == DeadLetterStatus::WillBeRetried,
             was_damaged_by_retry: letters.damaged.contains(&id),
             status,

@@ -6,11 +6,11 @@ use uuid::Uuid;
 
 use crate::domain::campaign::HeldCohort;
 use crate::domain::correlation::Correlation;
-use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::error_activity::RecentErrors;
 use crate::domain::filter::MessageFilter;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::judgement::ErrorCause;
+use crate::domain::release::Rules;
 use crate::error::Result;
 use crate::reporting::verdicts::judge_dead_letters;
 use crate::store::service::dead_letters::incarnations::{self, OtherSchemaCopies};
@@ -25,7 +25,7 @@ pub(super) struct ServiceDeadLetters {
     pub service: String,
     /// The schema that holds the dead-letter table, which several services may share.
     pub home: String,
-    pub recovery: RecoveryRules,
+    pub rules: Rules,
     pub incarnations: Vec<DecodedRow<Incarnation>>,
     pub missing_successors: BTreeMap<Uuid, SuccessorFate>,
     /// Those whose messages the service's own retry has damaged.
@@ -114,7 +114,7 @@ pub(super) async fn read_dead_letters(
     Ok(ServiceDeadLetters {
         service: tx.capabilities().service.clone(),
         home: tx.capabilities().dead_letter_schema().to_owned(),
-        recovery: tx.capabilities().recovery_rules(),
+        rules: tx.rules(),
         campaigns: campaigns::fetch_by_dead_letter(tx, &dead_letter_ids, count_whole_cohort)
             .await?,
         tenants: BTreeMap::new(),

@@ -13,11 +13,10 @@ use uuid::Uuid;
 use self::cursor::PoisonCursor;
 use self::table::{PoisonTotals, TABLE};
 use crate::base::instant::Instant;
-use crate::base::sentences::as_sentence;
 use crate::changes::check_exclusions_of_list;
 use crate::domain::attempt_limit::{AttemptLimit, PoisonThreshold, RetryEnd};
 use crate::domain::backoff::time_until_dead_lettered;
-use crate::domain::diagnosis::{BrokerOutage, UNSUPPORTED_SERVICE, diagnose_row};
+use crate::domain::diagnosis::{BrokerOutage, diagnose_row};
 use crate::domain::filter::WorkFilter;
 use crate::domain::rejection::{BrokerFault, PARK_PURPOSE, park_rejected};
 use crate::domain::sort_order::CandidateOrder;
@@ -154,8 +153,6 @@ struct PoisonListing {
     broker_outage: Option<BrokerOutage>,
     /// Why the broker rejects publishes, if it does.
     broker_fault: Option<BrokerFault>,
-    /// Whether the service has no dead letters, and so no attempt limit.
-    is_unsupported: bool,
 }
 
 /// A poison candidate, as of the transaction's snapshot.
@@ -223,7 +220,6 @@ impl listing::PagedList for PoisonListing {
             paused,
             broker_outage,
         } = read_obstacles(tx, &rows).await?;
-        self.is_unsupported |= !tx.capabilities().has_dead_letters();
         let readable: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
         if let Some(row) = readable.iter().find(|row| row.is_losing_messages(tx.now())) {
             self.broker_fault = row.broker_fault();
@@ -330,9 +326,6 @@ impl listing::PagedList for PoisonListing {
             ));
         }
         notes.extend(self.broker_fault.map(BrokerFault::describe_alarm));
-        if self.is_unsupported {
-            notes.push(as_sentence(UNSUPPORTED_SERVICE));
-        }
         notes
     }
 

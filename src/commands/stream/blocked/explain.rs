@@ -14,7 +14,7 @@ use super::screen::StreamScreen;
 use crate::base::ids::IdSpace;
 use crate::base::sentences::as_clause;
 use crate::domain::claim_window::CrowdedQueue;
-use crate::domain::diagnosis::{HealthTopic, LaneDiagnosis, LaneStatus, UNSUPPORTED_SERVICE};
+use crate::domain::diagnosis::{HealthTopic, LaneDiagnosis, LaneStatus};
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{ClassFilter, Judgement};
 use crate::domain::postponement::Operator;
@@ -355,9 +355,6 @@ async fn examine(
 
     // A lane that is starved names the queue as its reason.
     let mut problems = checkup.notes;
-    if !tx.capabilities().has_dead_letters() {
-        problems.push(UNSUPPORTED_SERVICE.to_owned());
-    }
     for description in crowded_queues.iter().map(CrowdedQueue::describe) {
         if !lanes
             .iter()

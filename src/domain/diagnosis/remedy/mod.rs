@@ -450,10 +450,11 @@ impl RemedyInputs<'_> {
             );
         }
 
-        if !self.circumstances.has_dead_letters() {
+        if !self.circumstances.rules.can_dead_letter {
             return self.ineffective_remedy(
                 Promote,
-                "this is not available, because the service doesn't store dead letters",
+                "this is not available, because the service can't dead-letter anything before \
+                 Whizbang 0.2624.0",
             );
         }
 

@@ -185,10 +185,8 @@ fn a_row_that_waits_to_be_grouped_only_blocks_in_some_eras() {
     });
 
     for grouped_rows_block in [true, false] {
-        let circumstances = ServiceCircumstances {
-            grouped_rows_block,
-            ..circumstances()
-        };
+        let mut circumstances = circumstances();
+        circumstances.rules.grouped_rows_block = grouped_rows_block;
 
         let facts = lane_facts(Outbox, vec![head.clone(), row(Outbox, 5)], waiting(1));
         let lane = diagnose_and_advise(facts, &circumstances);

@@ -5,10 +5,8 @@ use super::*;
 #[test]
 fn a_split_inbox_row_without_stream_waits_for_the_owners_of_other_streams() {
     let facts = modified(row(Inbox, 5), |facts| facts.row.stream_id = None);
-    let mut circumstances = ServiceCircumstances {
-        skips_streamless_rows: true,
-        ..circumstances()
-    };
+    let mut circumstances = circumstances();
+    circumstances.rules.skips_streamless_rows = true;
     circumstances.stream_holders = [LIVE].into();
     assert_eq!(
         cause_name(&facts, &circumstances),
@@ -21,7 +19,7 @@ fn a_split_inbox_row_without_stream_waits_for_the_owners_of_other_streams() {
     circumstances.stream_holders = [OTHER].into();
     assert_eq!(cause_name(&facts, &circumstances), "never-no-stream");
 
-    circumstances.skips_streamless_rows = false;
+    circumstances.rules.skips_streamless_rows = false;
     assert_eq!(cause_name(&facts, &circumstances), "unclaimed");
 }
 

@@ -134,14 +134,14 @@ fn a_lane_that_moves_needs_no_remedy() {
 }
 
 #[test]
-fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
+fn dead_lettering_is_only_predicted_if_the_service_is_capable_of_it() {
     let head = modified(row(Outbox, 8), |facts| {
         facts.row.scheduled_for = Some(minutes_ahead(4));
         facts.row.attempts = 11;
     });
-    let advice_for = |lacks_dead_letters| {
+    let advice_for = |can_dead_letter: bool| {
         let mut head = head.clone();
-        if lacks_dead_letters {
+        if !can_dead_letter {
             head.retry_end.limit = AttemptLimit::Unlimited;
         }
         let facts = lane_facts(
@@ -154,10 +154,8 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
                 ..LaneCounts::default()
             },
         );
-        let circumstances = ServiceCircumstances {
-            lacks_dead_letters,
-            ..circumstances()
-        };
+        let mut circumstances = circumstances();
+        circumstances.rules.can_dead_letter = can_dead_letter;
         let lane = diagnose_and_advise(facts, &circumstances);
 
         let wait = remedy(&lane, "wait").clone();
@@ -168,7 +166,7 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
             wait.effect,
         )
     };
-    let (predicts_dead_lettering, claimable, effect) = advice_for(false);
+    let (predicts_dead_lettering, claimable, effect) = advice_for(true);
     assert_eq!((predicts_dead_lettering, claimable), (true, Some(9)));
     assert_eq!(
         effect,
@@ -176,7 +174,7 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
          messages behind it can then run."
     );
 
-    let (predicts_dead_lettering, claimable, effect) = advice_for(true);
+    let (predicts_dead_lettering, claimable, effect) = advice_for(false);
     assert_eq!((predicts_dead_lettering, claimable), (false, Some(10)));
     assert!(effect.starts_with("It runs in 4m"), "{effect}");
 }
@@ -185,11 +183,7 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
 fn no_retry_is_promised_after_the_last_attempt() {
     let out_of_attempts = modified(row(Outbox, 8), |facts| facts.row.attempts = 11);
     let facts = lane_facts(Outbox, vec![out_of_attempts], blockers(1));
-    let circumstances = ServiceCircumstances {
-        lacks_dead_letters: false,
-        ..circumstances()
-    };
-    let lane = diagnose_and_advise(facts, &circumstances);
+    let lane = diagnose_and_advise(facts, &circumstances());
     assert!(
         lane.summary.contains("has no attempts left"),
         "{}",

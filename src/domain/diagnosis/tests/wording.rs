@@ -161,11 +161,9 @@ fn a_requested_message_gets_the_advice_unless_another_matters_more() {
 }
 
 #[test]
-fn a_service_without_dead_letters_is_not_said_to_dead_letter() {
-    let circumstances = ServiceCircumstances {
-        lacks_dead_letters: true,
-        ..circumstances()
-    };
+fn a_service_that_cannot_dead_letter_is_not_said_to() {
+    let mut circumstances = circumstances();
+    circumstances.rules.can_dead_letter = false;
 
     for facts in [row(Outbox, 0), scheduled(Outbox, 8, minutes_ahead(4))] {
         let facts = modified(facts, |facts| {

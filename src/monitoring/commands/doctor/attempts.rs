@@ -12,10 +12,6 @@ use crate::store::service::work_rows::retry_ends;
 pub(super) const CHECK: &str = "max-attempts";
 
 pub(super) async fn check(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
-    if !tx.capabilities().has_dead_letters() {
-        return Ok(Vec::new());
-    }
-
     let limits = retry_ends::fetch_limits(tx, &WorkTable::ALL).await?;
     let mut findings = Vec::new();
     for table in WorkTable::ALL {

@@ -8,6 +8,7 @@ mod health;
 mod locks;
 mod publications;
 mod recovery;
+mod release;
 mod roles;
 mod run;
 mod screen;

@@ -27,7 +27,7 @@ pub(super) async fn check(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
         command!("dlq export --status requeued --table inbox --table broker --to saved.ndjson");
     let finding = DoctorFinding::warning(CHECK, text)
         .with_remedy(
-            "before Whizbang 0.2626, the service retries an event as a command. Upgrade it, and \
+            "before Whizbang 0.2624, the service retries an event as a command. Upgrade it, and \
              then use the repair in Whizbang's documentation",
         )
         .with_remedy("save the dead letters now, because maintenance deletes them after 7 days:")

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::finding::{DoctorFinding, DoctorStatus, recover_from_error};
-use super::{attempts, bloat, grants, health, publications, recovery, roles, visibility};
+use super::finding::{DoctorFinding, recover_from_error};
+use super::{attempts, bloat, grants, health, publications, recovery, release, roles, visibility};
 use crate::base::text::counted;
 use crate::domain::diagnosis::{InstanceFacts, ServiceCircumstances};
 use crate::domain::tables::WorkTable;
@@ -16,7 +16,6 @@ use crate::store::service::health::doctor::{
     self, InconsistentRows, IndexReport, REQUIRED_FUNCTIONS, ServiceFunction, TwinDeadLetters,
 };
 use crate::store::service::health::instances;
-use crate::store::service::messages::rerun::PURGE_MARKERS;
 use crate::store::service::partial_reads::{self, TablePart};
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::schema::privileges::{self, ConfiguredSql};
@@ -43,7 +42,7 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Docto
     if let Err(error) = checker.read(async |_| Ok(())).await
         && error.status() == ExitStatus::Schema
     {
-        let finding = DoctorFinding::problem("era", error.message_with_causes());
+        let finding = DoctorFinding::problem(release::CHECK, error.message_with_causes());
         return Ok(vec![finding.with_remedies(error.hints())]);
     }
 
@@ -81,32 +80,12 @@ impl ServiceChecker<'_> {
         self.add(check, result)
     }
 
-    /// Checks the schema's era. If it has unknown objects, also tests the service's functions.
     async fn check_version(&mut self) -> Result<()> {
-        let capabilities = self.read(async |tx| Ok(tx.capabilities().clone())).await;
-        let unknown_objects = match &capabilities {
-            Ok(capabilities) => capabilities.unknown_objects.join(", "),
-            Err(_) => String::new(),
-        };
-        self.add(
-            "era",
-            capabilities.map(|capabilities| vec![era_finding(&capabilities)]),
-        )?;
-
-        if !unknown_objects.is_empty() {
-            let trial = self.store.run_trial(self.service).await;
-            let finding = unknown_schema_finding(&unknown_objects, trial);
-            self.add("unknown-schema", finding.map(|finding| vec![finding]))?;
-        }
-        Ok(())
+        let findings = release::check(self.store, self.service).await;
+        self.add(release::CHECK, findings)
     }
 
     async fn check_setup(&mut self, configured: &[ConfiguredSql<'_>]) -> Result<()> {
-        let has_dead_letters = self
-            .read(async |tx| Ok(tx.capabilities().has_dead_letters()))
-            .await
-            .unwrap_or_default();
-
         self.run("row-security", visibility::check_row_security)
             .await?;
         self.run("encoding", async |tx| {
@@ -117,10 +96,7 @@ impl ServiceChecker<'_> {
             if let Some(owner) = doctor::find_function_owner(tx).await? {
                 return Ok(vec![foreign_functions_finding(&owner)]);
             }
-            Ok(function_findings(
-                &doctor::fetch_functions(tx).await?,
-                has_dead_letters,
-            ))
+            Ok(function_findings(&doctor::fetch_functions(tx).await?))
         })
         .await?;
         self.run(publications::CHECK, publications::check).await?;
@@ -239,79 +215,6 @@ async fn check_runner(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     Ok(vec![finding])
 }
 
-fn era_finding(capabilities: &Capabilities) -> DoctorFinding {
-    let version = describe_version(capabilities);
-    let dead_letters = if !capabilities.has_dead_letters() {
-        "no dead-letter support"
-    } else if capabilities.dead_letters_in_public {
-        "shared dead letters in public"
-    } else {
-        "dead letters in the service's schema"
-    };
-    let inbox = if capabilities.has_split_inbox() {
-        "the inbox split across two tables"
-    } else {
-        "the inbox in one table"
-    };
-
-    let text = format!("the schema is like that of {version}, with {dead_letters} and {inbox}");
-    if capabilities.has_dead_letters() {
-        return DoctorFinding::ok("era", text);
-    }
-
-    DoctorFinding::warning("era", text).with_remedy(
-        "upgrade the service's Whizbang library to 0.958.0 or later. This version is \
-         unsupported. It retries failing messages indefinitely, and its worker may overwrite a \
-         change",
-    )
-}
-
-/// Names the versions of the library that have this schema (facts §9). An era's letter means
-/// nothing to users.
-fn describe_version(capabilities: &Capabilities) -> &'static str {
-    match capabilities.era() {
-        "A" => "the alphas before Whizbang 0.502",
-        "B" => "the alphas from Whizbang 0.502",
-        "C" => "Whizbang 0.958.0",
-        "C+" => "Whizbang 0.2350.0",
-        "D" => "Whizbang 0.2603.0",
-        "E" if capabilities.has_table("wh_receptor_handled") => "Whizbang 0.4521.0",
-        "E" => "Whizbang 0.2626.0",
-        _ => "the alphas after Whizbang 0.4521.0",
-    }
-}
-
-/// Reports unknown schema objects. `trial` is the result of testing the service's functions, and
-/// holds a description of the failure if there was one.
-fn unknown_schema_finding(
-    unknown_objects: &str,
-    trial: Result<Option<String>>,
-) -> Result<DoctorFinding> {
-    let finding = |status, trial: &str| {
-        DoctorFinding::new(
-            status,
-            "unknown-schema",
-            format!("this version of whizbang doesn't recognize {unknown_objects}. {trial}"),
-        )
-    };
-
-    let finding = match trial {
-        Ok(None) => finding(
-            DoctorStatus::Warning,
-            "The service's functions still work as expected",
-        ),
-        Ok(Some(failure)) => finding(DoctorStatus::Problem, &format!("In a test run, {failure}"))
-            .with_remedy("changes are refused unless you use `--allow-unknown-schema`"),
-        Err(error) if error.status() == ExitStatus::Forbidden => finding(
-            DoctorStatus::Warning,
-            "A read-only session can't test the service's functions",
-        ),
-        Err(error) => return Err(error),
-    };
-
-    Ok(finding.with_remedy("a newer version of whizbang may support this schema"))
-}
-
 fn foreign_functions_finding(owner: &str) -> DoctorFinding {
     let text = format!(
         "the functions belong to the schema {owner} and work on its tables, as after a schema is \
@@ -322,7 +225,7 @@ fn foreign_functions_finding(owner: &str) -> DoctorFinding {
     ))
 }
 
-fn function_findings(functions: &[ServiceFunction], has_dead_letters: bool) -> Vec<DoctorFinding> {
+fn function_findings(functions: &[ServiceFunction]) -> Vec<DoctorFinding> {
     let mut findings = Vec::new();
     let present: BTreeSet<&str> = functions
         .iter()
@@ -333,7 +236,7 @@ fn function_findings(functions: &[ServiceFunction], has_dead_letters: bool) -> V
         .filter(|name| !present.contains(name))
         .collect();
 
-    if has_dead_letters && !missing.is_empty() {
+    if !missing.is_empty() {
         let text = format!("missing service functions: {}", missing.join(", "));
         findings.push(
             DoctorFinding::problem("functions", text)
@@ -466,7 +369,7 @@ fn duplicates_finding(twins: &TwinDeadLetters) -> DoctorFinding {
 async fn check_purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     const CHECK: &str = "purged-streams";
 
-    if !tx.can_check(PURGE_MARKERS) {
+    if !erasure::can_find_purged_streams(tx) {
         return Ok(Vec::new());
     }
 
@@ -537,7 +440,7 @@ fn delay_findings(
 ) -> Vec<DoctorFinding> {
     let mut findings = Vec::new();
 
-    if circumstances.skips_streamless_rows {
+    if circumstances.rules.skips_streamless_rows {
         const CHECK: &str = "inbox-claims";
         findings.push(
             match circumstances.starved_inbox_note(Some(&capabilities.service)) {
@@ -547,7 +450,7 @@ fn delay_findings(
         );
     }
 
-    if capabilities.has_column("wh_outbox", "sequence_hold_until") {
+    if capabilities.holds_messages_for_sequence() {
         const CHECK: &str = "outbox-sequence";
         findings.push(match circumstances.unstamped_events_note() {
             Some(cause) => DoctorFinding::warning(CHECK, cause),
@@ -558,7 +461,7 @@ fn delay_findings(
         });
     }
 
-    if capabilities.has_column("wh_outbox", "coalesce_group") {
+    if capabilities.groups_messages() {
         const CHECK: &str = "outbox-grouping";
         findings.push(match (circumstances.late_grouping_note(), gap) {
             (Some(cause), _) => DoctorFinding::warning(CHECK, cause),

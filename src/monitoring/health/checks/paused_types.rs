@@ -102,7 +102,7 @@ async fn describe_lost_order(
     tx: &mut ReadTx<'_>,
     types: &[PausedType],
 ) -> Result<Option<&'static str>> {
-    let outbox_keeps_order = tx.capabilities().stops_stream_at_failure();
+    let outbox_keeps_order = tx.rules().stops_stream_at_failure;
     if types
         .iter()
         .any(|paused| paused.is_in_inbox || !outbox_keeps_order)

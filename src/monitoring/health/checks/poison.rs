@@ -77,9 +77,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 /// Says that failing inbox messages will be lost, unless a known limit dead-letters them first.
 async fn describe_inbox_deletion(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let ends = retry_ends::fetch_for_tables(tx, &[WorkTable::Inbox]).await?;
-    let can_promote = tx.capabilities().has_dead_letters();
-    let retention = ends.inbox_retention.filter(|_| can_promote);
-    Ok(retention.map(|retention| {
+    Ok(ends.inbox_retention.map(|retention| {
         let age = format_coarse(retention);
         format!("the service deletes failing inbox messages {age} after their arrival")
     }))

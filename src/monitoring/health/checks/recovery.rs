@@ -26,7 +26,7 @@ pub(super) const AT_RISK: HealthCheck = HealthCheck {
         "lossy-recovery",
         "0",
         "100",
-        "Outbox dead letters that a service before Whizbang 0.2626 will damage by retrying them.",
+        "Outbox dead letters that a service before Whizbang 0.2624 will damage by retrying them.",
     )],
     prefetch: |tx, options| prefetch_totals(tx, options, looks_for_damage(options)),
     run: |tx, cache| Box::pin(count_at_risk(tx, cache)),

@@ -201,7 +201,6 @@ impl MemberSelection {
             _ => return Ok(AdmittedRows::ANY),
         };
 
-        tx.capabilities().require_dead_letters()?;
         verdict_filter::admitted_dead_letters(tx, filter).await
     }
 

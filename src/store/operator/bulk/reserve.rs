@@ -91,9 +91,6 @@ impl Store {
 /// Releases the claimed members before they are processed, so that they are judged and recorded in
 /// their original state.
 pub(super) async fn release_claimed(tx: &mut AuditedTx<'_>, ordinals: &[i32]) -> Result<()> {
-    if !tx.capabilities().has_dead_letters() {
-        return Ok(());
-    }
     reservations::release(tx, Some(ordinals), i64::MAX)
         .await
         .map(drop)

@@ -56,7 +56,6 @@ const IN_STREAM_ORDER: &str = include_str!("order_ids_of_dead_letters.sql");
 const IN_REVERSE_ORDER: &str = include_str!("order_ids_to_promote.sql");
 
 queries! {
-    SELECT_IDS = [GIVEN_IDS, AS_GIVEN];
     STORE_IDS = [GIVEN_IDS, INSERT_MEMBERS, AS_GIVEN];
 
     SELECT_IDS_TO_PROMOTE = [GIVEN_IDS, IN_REVERSE_ORDER];
@@ -140,41 +139,35 @@ pub async fn select_members(
 struct IdQueries {
     select: Query,
     store: Query,
-    /// Sorts the ids that `store` has staged, if their order matters.
-    reorder: Option<Query>,
+    /// Sorts the ids that `store` has staged.
+    reorder: Query,
 }
 
 impl IdQueries {
-    fn choose(tx: &ReadTx<'_>, action: ChangeAction) -> Self {
+    fn choose(action: ChangeAction) -> Self {
         if action == ChangeAction::Promote {
             Self {
                 select: SELECT_IDS_TO_PROMOTE,
                 store: STORE_IDS,
-                reorder: Some(ORDER_IDS_TO_PROMOTE),
-            }
-        } else if tx.capabilities().has_dead_letters() {
-            Self {
-                select: SELECT_IDS_OF_DEAD_LETTERS,
-                store: STORE_IDS_OF_DEAD_LETTERS,
-                reorder: Some(ORDER_IDS_OF_DEAD_LETTERS),
+                reorder: ORDER_IDS_TO_PROMOTE,
             }
         } else {
             Self {
-                select: SELECT_IDS,
-                store: STORE_IDS,
-                reorder: None,
+                select: SELECT_IDS_OF_DEAD_LETTERS,
+                store: STORE_IDS_OF_DEAD_LETTERS,
+                reorder: ORDER_IDS_OF_DEAD_LETTERS,
             }
         }
     }
 }
 
-/// Stores explicit ids as members, and returns their number. If they have to be reordered, they are
-/// staged under negative ordinals first.
+/// Stores explicit ids as members, and returns their number. They are staged under negative
+/// ordinals, and then sorted.
 async fn store_ids(tx: &mut AuditedTx<'_>, ids: &[Uuid], action: ChangeAction) -> Result<u64> {
     let operation = tx.operation_id();
-    let IdQueries { store, reorder, .. } = IdQueries::choose(tx, action);
+    let IdQueries { store, reorder, .. } = IdQueries::choose(action);
 
-    let mut first_ordinal = if reorder.is_some() { i32::MIN } else { 0 };
+    let mut first_ordinal = i32::MIN;
     for batch in ids.chunks(IDS_PER_STATEMENT) {
         let insert = statement(store)
             .param("operation", operation)
@@ -185,16 +178,8 @@ async fn store_ids(tx: &mut AuditedTx<'_>, ids: &[Uuid], action: ChangeAction) -
             first_ordinal.saturating_add(i32::try_from(batch.len()).unwrap_or(i32::MAX));
     }
 
-    match reorder {
-        Some(reorder) => {
-            tx.execute(
-                "select the items",
-                statement(reorder).param("operation", operation),
-            )
-            .await
-        }
-        None => Ok(ids.len() as u64),
-    }
+    let reorder = statement(reorder).param("operation", operation);
+    tx.execute("select the items", reorder).await
 }
 
 /// Like [`select_members`], but returns the members instead of storing them.
@@ -208,7 +193,7 @@ pub async fn list_members(
     let select = match selection {
         MemberSelection::Ids(ids) => {
             let first_ordinal = 0;
-            statement(IdQueries::choose(tx, action).select)
+            statement(IdQueries::choose(action).select)
                 .param("operation", mode.operation())
                 .param("ids", ids.clone())
                 .param("first_ordinal", first_ordinal)
@@ -290,7 +275,7 @@ async fn selection_statement(
             stream,
             includes_projections,
         } => {
-            let has_window = tx.capabilities().has_claim_window(WorkTable::Outbox);
+            let has_window = tx.rules().has_claim_window(WorkTable::Outbox);
             statement(mode.pick(SELECT_CROWDING, STORE_CROWDING))
                 .param("operation", operation)
                 .param("has_window", has_window)

@@ -67,9 +67,7 @@ pub async fn find_spared(
 
     let rows = spared.bind_for_rows(tx, statement(ROWS).param("ids", ids));
     let mut found: Vec<SparedRow> = tx.fetch_all(ERROR_CONTEXT, rows).await?;
-    if tx.capabilities().has_dead_letters() {
-        let letters = spared.bind(tx, statement(DEAD_LETTERS).param("ids", ids));
-        found.extend(tx.fetch_all(ERROR_CONTEXT, letters).await?);
-    }
+    let letters = spared.bind(tx, statement(DEAD_LETTERS).param("ids", ids));
+    found.extend(tx.fetch_all(ERROR_CONTEXT, letters).await?);
     Ok(found.into_iter().map(|row| (row.id, row)).collect())
 }

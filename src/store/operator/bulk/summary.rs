@@ -172,8 +172,7 @@ async fn for_each_member(
             };
             filters::bind_work_filter(MEMBERS_WORK_ROWS, &filter, &AdmittedRows::ANY, tx.now())
         }
-        None if tx.capabilities().has_dead_letters() => statement(MEMBERS_DEAD_LETTERS),
-        None => return Ok(()),
+        None => statement(MEMBERS_DEAD_LETTERS),
     };
 
     let mut signatures = MemberSignatures::default();

@@ -17,8 +17,8 @@ WHERE has_images(i)
       (SELECT true FROM outbox_rows AS w WHERE w.message_id = ANY (message.ids) LIMIT 1),
       (SELECT true FROM inbox_rows AS w WHERE w.message_id = ANY (message.ids) LIMIT 1),
       (SELECT true FROM perspective_rows AS w WHERE w.event_work_id = i.message_id LIMIT 1),
-      (SELECT true FROM any_dead_letters AS d WHERE d.dead_letter_id = i.dead_letter_id AND d.recovered_at IS NULL),
-      (SELECT true FROM any_dead_letters AS d
+      (SELECT true FROM wh_dead_letters AS d WHERE d.dead_letter_id = i.dead_letter_id AND d.recovered_at IS NULL),
+      (SELECT true FROM wh_dead_letters AS d
        WHERE d.source_table = ANY (source_tables())
          AND d.source_id = i.message_id AND d.recovered_at IS NULL
        LIMIT 1)

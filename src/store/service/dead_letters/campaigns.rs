@@ -159,6 +159,10 @@ fn release_unsupported(service: &str) -> Error {
 
 /// Whether the service has recorded any campaign. Unlike [`list`], this reads no dead letters.
 pub async fn has_any(tx: &mut ReadTx<'_>) -> Result<bool> {
+    if !tx.capabilities().can_read(CAMPAIGNS_TABLE) {
+        return Ok(false);
+    }
+
     let (has_any,): (bool,) = tx.fetch_one("look for campaigns", statement(ANY)).await?;
     Ok(has_any)
 }

@@ -118,7 +118,6 @@ pub struct DeadLetterColumn {
 
 /// Lists the columns of the dead letter table.
 pub async fn list_columns(tx: &mut ReadTx<'_>) -> Result<Vec<DeadLetterColumn>> {
-    tx.capabilities().require_dead_letters()?;
     tx.fetch_all("read the columns", statement(COLUMNS)).await
 }
 
@@ -148,7 +147,6 @@ pub async fn evaluate_filter(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
 ) -> Result<AdmittedRows> {
-    tx.capabilities().require_dead_letters()?;
     verdict_filter::admitted_dead_letters(tx, filter).await
 }
 
@@ -165,7 +163,6 @@ pub async fn count(
     only_ids: Option<&[Uuid]>,
     admitted: &AdmittedRows,
 ) -> Result<u64> {
-    tx.capabilities().require_dead_letters()?;
     tx.set_timeout(COUNT_TIMEOUT).await?;
 
     let query =
@@ -185,8 +182,6 @@ pub async fn fetch_page(
     format: CopyFormat,
     cursor: ExportCursor,
 ) -> Result<ExportPage> {
-    tx.capabilities().require_dead_letters()?;
-
     let sql = match format {
         CopyFormat::Ndjson => EXPORT,
         CopyFormat::Csv { .. } => EXPORT_CSV,
@@ -256,8 +251,6 @@ pub async fn map_bodies<T>(
     ids: &[Uuid],
     convert: impl Fn(&str) -> T,
 ) -> Result<BTreeMap<Uuid, T>> {
-    tx.capabilities().require_dead_letters()?;
-
     let mut converted = BTreeMap::new();
     let query = statement(BODIES).param("ids", ids.to_vec());
     tx.for_each_row("read the bodies", query, |row: JsonLineRow| {
@@ -297,7 +290,6 @@ pub async fn compare_imports(
     tx: &mut ReadTx<'_>,
     lines: &[String],
 ) -> Result<Vec<std::result::Result<ImportCandidate, String>>> {
-    tx.capabilities().require_dead_letters()?;
     if let Some(candidates) = try_import_candidates(tx, lines).await? {
         return Ok(candidates.into_iter().map(Ok).collect());
     }

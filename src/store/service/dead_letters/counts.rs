@@ -70,7 +70,6 @@ pub async fn count(
     limit: Option<i64>,
     on_group: impl FnMut(DeadLetterCount),
 ) -> Result<()> {
-    tx.capabilities().require_dead_letters()?;
     partial_reads::narrow_dead_letters(tx, filter).await?;
     let admitted = verdict_filter::admitted_dead_letters(tx, filter).await?;
 
@@ -99,7 +98,6 @@ pub async fn count_statuses(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
 ) -> Result<DeadLetterTotals> {
-    tx.capabilities().require_dead_letters()?;
     let admitted = verdict_filter::admitted_dead_letters(tx, filter).await?;
 
     let query =

@@ -72,7 +72,7 @@ pub fn count_sent_query(tx: &ReadTx<'_>) -> Option<Statement> {
 /// can't tell.
 pub async fn count_sent(tx: &mut ReadTx<'_>) -> Result<Option<i64>> {
     let Some(query) = count_sent_query(tx) else {
-        let is_harmless = tx.capabilities().recovery_rules().follows_message;
+        let is_harmless = tx.rules().follows_message;
         return Ok(is_harmless.then_some(0));
     };
 

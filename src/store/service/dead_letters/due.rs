@@ -40,8 +40,6 @@ pub async fn list(
     after: Option<(DuePosition, bool)>,
     limit: i64,
 ) -> Result<Vec<(DuePosition, DecodedRow<DeadLetter>)>> {
-    tx.capabilities().require_dead_letters()?;
-
     // `DUE` checks what is due, so this filter is used only to choose which part of a very large
     // table to read.
     let mut open_filter = filter.clone();

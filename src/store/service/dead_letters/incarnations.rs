@@ -13,7 +13,6 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::message;
 use crate::error::Result;
-use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{DecodedRow, ReadTx};
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::messages::bodies::StoredBody;
@@ -62,7 +61,6 @@ pub async fn fetch_for_messages(
     ids: &[Uuid],
     whole_errors: bool,
 ) -> Result<Vec<DecodedRow<Incarnation>>> {
-    tx.capabilities().require_dead_letters()?;
     let find = statement(INCARNATIONS)
         .param("ids", ids.to_vec())
         .param("with_whole_error", whole_errors);
@@ -72,13 +70,8 @@ pub async fn fetch_for_messages(
 /// The error context of [`incarnations_query`].
 pub(in crate::store) const FIND_CONTEXT: &str = "find the dead letters";
 
-/// The query behind [`fetch_for_messages`], for batching. Empty if the service keeps no dead
-/// letters.
-pub(in crate::store) fn incarnations_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
-    if !tx.capabilities().has_dead_letters() {
-        return statement(NOTHING);
-    }
-
+/// The query behind [`fetch_for_messages`], for batching.
+pub(in crate::store) fn incarnations_query(ids: &[Uuid]) -> Statement {
     let whole_errors = false;
     statement(INCARNATIONS)
         .param("ids", ids)

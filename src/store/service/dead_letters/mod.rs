@@ -155,7 +155,6 @@ async fn list_among(
         limit,
         ..
     } = page;
-    tx.capabilities().require_dead_letters()?;
     filters::require_evaluable(tx, filter)?;
     let omission = partial_reads::narrow_search(tx, filter, order).await?;
 
@@ -194,7 +193,7 @@ pub struct ResolvedLetter {
     /// Whether the message was parked when it was dead-lettered. The service's recovery preserves
     /// that (facts §3.1).
     pub was_parked: bool,
-    /// Whether this is an outbox command from before Whizbang 0.2626 that has a tenant or user.
+    /// Whether this is an outbox command from before Whizbang 0.2624 that has a tenant or user.
     /// The service's recovery doesn't find them.
     pub has_scope_only_in_hops: bool,
     pub postponement: Option<Postponement>,
@@ -266,8 +265,6 @@ pub async fn resolve_ids(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, LetterMatches>> {
-    tx.capabilities().require_dead_letters()?;
-
     let mut matches_by_id = BTreeMap::new();
     let by_dead_letter = by_id_query(ids.to_vec(), LookupBy::DeadLetters);
     let rows = tx
@@ -333,7 +330,6 @@ pub async fn fetch_all_of_messages(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
 ) -> Result<(Vec<DeadLetter>, Vec<UnreadableLetter>)> {
-    tx.capabilities().require_dead_letters()?;
     let find = same_messages_query(tx, ids);
     let mut letters = Vec::new();
     let mut unreadable = Vec::new();
@@ -359,7 +355,7 @@ fn same_messages_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
 
 /// The queries behind [`fetch_all_of_messages`] and [`find_requeued_before`], for prefetching.
 pub fn history_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> Vec<Statement> {
-    let requeued = if tx.capabilities().recovery_rules().follows_message {
+    let requeued = if tx.rules().follows_message {
         REQUEUED
     } else {
         NOTHING
@@ -425,7 +421,7 @@ pub async fn find_requeued_before(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, bool>> {
-    if ids.is_empty() || !tx.capabilities().recovery_rules().follows_message {
+    if ids.is_empty() || !tx.rules().follows_message {
         return Ok(BTreeMap::new());
     }
     let find = statement(REQUEUED).param("dead_letters", ids.to_vec());

@@ -259,7 +259,7 @@ async fn fetch_waiting_events(
     letters: &[UnstoredLetter],
 ) -> Result<BTreeMap<Uuid, Vec<WaitingEvent>>> {
     let mut by_stream: BTreeMap<Uuid, Vec<WaitingEvent>> = BTreeMap::new();
-    if !tx.capabilities().has_inbox_chain() {
+    if !tx.rules().has_inbox_chain {
         return Ok(by_stream);
     }
 

@@ -143,7 +143,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
         .collect();
 
     let service = tx.capabilities().service.clone();
-    let has_trigger = tx.capabilities().recovery_rules().follows_message;
+    let has_trigger = tx.rules().follows_message;
     let newest = newest_by_work_row(&letters);
     for letter in letters {
         // A trigger holds a dead letter once a newer one of the same message supersedes it

@@ -9,14 +9,13 @@ use sqlx::postgres::types::PgInterval;
 use sqlx::{FromRow, Row};
 
 use crate::base::instant::Instant;
-use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::dead_letter_status::{DeadLetterStatus, DeadLetterTotals};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recorded::Recorded;
+use crate::domain::release::Rules;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::SourceTable;
 use crate::error::Result;
-use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::partial_reads::{self, TablePart};
@@ -74,7 +73,7 @@ pub struct StatusCount {
 #[derive(Clone, Debug)]
 pub struct DeadLetterVitals {
     buckets: Vec<TotalsBucket>,
-    rules: RecoveryRules,
+    rules: Rules,
 }
 
 /// Counts the dead letters, optionally only those that were dead-lettered `within` a recent period.
@@ -86,23 +85,18 @@ pub async fn count(
 ) -> Result<DeadLetterVitals> {
     const ERROR_CONTEXT: &str = "count the dead letters";
 
-    tx.capabilities().require_dead_letters()?;
     let [rows] = tx
         .batch(ERROR_CONTEXT, [count_query(tx, within, by_hour)])
         .await?;
 
     Ok(DeadLetterVitals {
         buckets: read(ERROR_CONTEXT, &rows)?,
-        rules: tx.capabilities().recovery_rules(),
+        rules: tx.rules(),
     })
 }
 
 /// The query behind [`count`], for batching.
 pub fn count_query(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Statement {
-    if !tx.capabilities().has_dead_letters() {
-        return statement(NOTHING);
-    }
-
     let within = within.map(|within| PgInterval {
         microseconds: i64::try_from(within.as_micros()).unwrap_or(i64::MAX),
         ..PgInterval::default()

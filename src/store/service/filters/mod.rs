@@ -50,7 +50,7 @@ impl FilterContext {
 /// Fails if the role can't read what the filter depends on, because nothing would seem to match.
 pub fn require_evaluable(tx: &ReadTx<'_>, filter: &DeadLetterFilter) -> Result<()> {
     let capabilities = tx.capabilities();
-    if capabilities.has_damaging_retries() && filter.statuses.contains(&StatusFilter::SentDamaged) {
+    if !capabilities.rules.follows_message && filter.statuses.contains(&StatusFilter::SentDamaged) {
         capabilities.forbid_hidden_audit_log()?;
     }
     Ok(())

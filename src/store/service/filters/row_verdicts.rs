@@ -109,7 +109,7 @@ impl PastFailures {
 /// Reads the existing and deleted dead letters of these messages.
 pub async fn fetch_past_failures(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<PastFailures> {
     let mut past_failures = PastFailures::default();
-    if messages.is_empty() || !tx.capabilities().has_dead_letters() {
+    if messages.is_empty() {
         return Ok(past_failures);
     }
 

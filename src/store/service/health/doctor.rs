@@ -246,7 +246,7 @@ pub struct TwinDeadLetters {
 /// Counts the dead letters that are in both schemas. Returns `None` if dead letters are stored in
 /// only one schema.
 pub async fn count_twins(tx: &mut ReadTx<'_>) -> Result<Option<TwinDeadLetters>> {
-    if !tx.capabilities().has_dead_letters() || !tx.capabilities().dead_letters_left_in_public {
+    if !tx.capabilities().dead_letters_left_in_public {
         return Ok(None);
     }
 
@@ -299,7 +299,7 @@ pub async fn find_unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<Inc
 /// Finds the dead letters of events that the service has recovered without storing them. Returns
 /// `None` if there are none, or if the schema or the role's grants don't reveal them.
 pub async fn find_unstored_events(tx: &mut ReadTx<'_>) -> Result<Option<InconsistentRows>> {
-    if !tx.capabilities().has_dead_letters() || !tx.can_check("wh_message_associations") {
+    if !tx.can_check("wh_message_associations") {
         return Ok(None);
     }
 

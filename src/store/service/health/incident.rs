@@ -78,7 +78,6 @@ pub async fn count_dead_letters(
     tx: &mut ReadTx<'_>,
     window: &TimeWindow,
 ) -> Result<DeadLetterSeries> {
-    tx.capabilities().require_dead_letters()?;
     let count = statement(DEAD_LETTERS_BY_PERIOD)
         .param("since", window.since)
         .param("until", window.until)
@@ -121,7 +120,6 @@ pub async fn list_affected_customers(
     window: &TimeWindow,
     limit: i64,
 ) -> Result<Vec<AffectedCustomer>> {
-    tx.capabilities().require_dead_letters()?;
     let count = filters::bind_empty_filter(AFFECTED, tx)
         .param("since", window.since)
         .param("until", window.until)
@@ -137,7 +135,6 @@ pub async fn count_held(
     statuses: &[StatusFilter],
     limit: i64,
 ) -> Result<Vec<(Postponement, i64)>> {
-    tx.capabilities().require_dead_letters()?;
     let filter = DeadLetterFilter {
         statuses: statuses.to_vec(),
         ..DeadLetterFilter::default()
@@ -164,7 +161,6 @@ pub async fn sum_amounts(
     amount_path: Vec<String>,
     currency_path: Option<Vec<String>>,
 ) -> Result<Vec<BodySum>> {
-    tx.capabilities().require_dead_letters()?;
     let sum = statement(AMOUNTS)
         .param("since", window.since)
         .param("until", window.until)

@@ -154,17 +154,15 @@ pub async fn check(
 pub fn applies(built_in: BuiltInInvariant, capabilities: &Capabilities) -> bool {
     match built_in {
         BuiltInInvariant::InboxWithoutState => capabilities.has_split_inbox(),
-        BuiltInInvariant::RecoveredButNowhere | BuiltInInvariant::TwoUnrecoveredIncarnations => {
-            capabilities.has_dead_letters()
-        }
         BuiltInInvariant::DeadLetterInTwoPlaces => {
-            capabilities.has_dead_letters()
-                && !capabilities.dead_letters_in_public
+            !capabilities.dead_letters_in_public
                 && capabilities.service != "public"
                 && capabilities.dead_letters_left_in_public
         }
         BuiltInInvariant::ParkedPastUntil => capabilities.has_audit_log(),
-        BuiltInInvariant::LeaseOfGoneInstance
+        BuiltInInvariant::RecoveredButNowhere
+        | BuiltInInvariant::TwoUnrecoveredIncarnations
+        | BuiltInInvariant::LeaseOfGoneInstance
         | BuiltInInvariant::PerspectiveEventWithoutEvent
         | BuiltInInvariant::PastCapWithoutError
         | BuiltInInvariant::StreamBlockedForEver
@@ -263,7 +261,7 @@ struct ParkedViolationRow {
 /// Finds streams that a parked at-most-once message blocks. The rows are judged in Rust because
 /// metadata spells the delivery guarantee in several ways.
 async fn scan_blocked_indefinitely(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
-    let grouped_rows_block = tx.capabilities().grouped_rows_block();
+    let grouped_rows_block = tx.rules().grouped_rows_block;
     let find = statement(BLOCKED_FOR_EVER)
         .param("limit", MAX_ROWS)
         .param("grouped_rows_block", grouped_rows_block);

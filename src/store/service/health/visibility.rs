@@ -70,15 +70,11 @@ pub async fn is_sql_ascii(tx: &mut ReadTx<'_>) -> Result<bool> {
 }
 
 /// Identifies some rows of a SQL_ASCII database that are not valid UTF-8. Returns `None` if the
-/// search timed out or the service has no dead letters.
+/// search timed out.
 pub async fn find_invalid_text(
     tx: &mut ReadTx<'_>,
     timeout: Duration,
 ) -> Result<Option<Vec<String>>> {
-    if !tx.capabilities().has_dead_letters() {
-        return Ok(None);
-    }
-
     let rows: Option<Vec<(String,)>> = tx
         .fetch_with_timeout(
             Some(timeout),

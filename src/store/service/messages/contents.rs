@@ -37,13 +37,8 @@ pub async fn fetch(
     ids: &[Uuid],
     with_payloads: bool,
 ) -> Result<Vec<MessageContents>> {
-    let of_dead_letters = tx
-        .capabilities()
-        .has_dead_letters()
-        .then_some(OF_DEAD_LETTERS);
-
     let mut found = Vec::new();
-    for query in of_dead_letters.into_iter().chain([OF_WORK_ROWS, OF_EVENTS]) {
+    for query in [OF_DEAD_LETTERS, OF_WORK_ROWS, OF_EVENTS] {
         let find = statement(query)
             .param("ids", ids)
             .param("with_payloads", with_payloads);

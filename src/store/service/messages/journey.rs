@@ -197,13 +197,10 @@ pub async fn fetch_evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Jo
             .flat_map(|event| event.projections.iter().copied()),
     );
 
-    let mut dead = Vec::new();
-    if tx.capabilities().has_dead_letters() {
-        let projections: Vec<Uuid> = tx.fetch_ids(error_context, query(DEAD_PROJECTIONS)).await?;
-        ids.extend(projections);
-        let whole_errors = false;
-        dead = incarnations::fetch_for_messages(tx, &ids, whole_errors).await?;
-    }
+    let projections: Vec<Uuid> = tx.fetch_ids(error_context, query(DEAD_PROJECTIONS)).await?;
+    ids.extend(projections);
+    let whole_errors = false;
+    let dead = incarnations::fetch_for_messages(tx, &ids, whole_errors).await?;
 
     let (dead, unreadable_dead) = DecodedRow::split(dead);
     let work = work_rows::fetch_by_id(tx, &ids).await?;

@@ -93,11 +93,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         cursors: Vec::new(),
         operations: Vec::new(),
         live_instances: BTreeSet::new(),
-        keeps_dead_letters: tx.capabilities().has_dead_letters(),
-        has_commit_sequences: tx
-            .capabilities()
-            .has_column("wh_event_store", "commit_sequence"),
-        may_skip_streamless_rows: tx.capabilities().skips_streamless_rows(),
+        rules: tx.rules(),
         work_row_errors: Vec::new(),
         dead_letter_errors: Vec::new(),
         not_searched: Vec::new(),
@@ -107,7 +103,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     let [event, deduplication, receptors, runs, unsearched] =
         other_tables::search_queries(tx, id, id);
     let queries = [
-        incarnations::incarnations_query(tx, &[id]),
+        incarnations::incarnations_query(&[id]),
         work_rows::by_id_query(&[id]),
         other_tables::changed_query(tx, id),
         event,
@@ -200,11 +196,9 @@ async fn load_dead_letters(
     trace: &mut MessageTrace,
     ids: &[Uuid],
 ) -> Result<()> {
-    if tx.capabilities().has_dead_letters() {
-        let whole_errors = false;
-        let decoded = incarnations::fetch_for_messages(tx, ids, whole_errors).await?;
-        add_dead_letters(trace, decoded);
-    }
+    let whole_errors = false;
+    let decoded = incarnations::fetch_for_messages(tx, ids, whole_errors).await?;
+    add_dead_letters(trace, decoded);
     Ok(())
 }
 
@@ -240,12 +234,10 @@ async fn find_projection_ids(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Resul
         .param("stream", stream)
         .param("event", id);
     let mut ids: BTreeSet<Uuid> = tx.fetch_ids(error_context, find).await?;
-    if tx.capabilities().has_dead_letters() {
-        let find = statement(PROJECTION_DEAD_LETTERS)
-            .param("stream", stream)
-            .param("event", id);
-        ids.extend(tx.fetch_ids::<Vec<_>>(error_context, find).await?);
-    }
+    let find = statement(PROJECTION_DEAD_LETTERS)
+        .param("stream", stream)
+        .param("event", id);
+    ids.extend(tx.fetch_ids::<Vec<_>>(error_context, find).await?);
 
     Ok(ids.into_iter().collect())
 }

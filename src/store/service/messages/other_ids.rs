@@ -148,7 +148,7 @@ fn lookup_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 8] {
         statement(MESSAGES).param("ids", ids),
         statement(EVENTS).param("ids", ids),
         statement(STREAMS).param("ids", ids),
-        query_if(capabilities.has_dead_letters(), DEAD_LETTER_STREAMS),
+        statement(DEAD_LETTER_STREAMS).param("ids", ids),
         query_if(capabilities.operations_readable, OPERATIONS),
         query_if(capabilities.has_table("wh_schedules"), SCHEDULES),
         instances::list_query(tx),

@@ -11,7 +11,6 @@ use crate::domain::rejection::{
 };
 use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
-use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, columns};
 use crate::store::postgres::statement::{Statement, statement, statement_if};
 
@@ -85,8 +84,7 @@ pub async fn find_unresolved(tx: &mut ReadTx<'_>) -> Result<Option<Rejection>> {
 
 /// The query behind [`find_unresolved`], for prefetching.
 pub fn query(tx: &ReadTx<'_>) -> Statement {
-    let is_needed = tx.capabilities().has_dead_letters() && !tx.remembers(FIND, &[]);
-    statement(if is_needed { FIND } else { NOTHING })
+    statement_if(!tx.remembers(FIND, &[]), FIND)
 }
 
 /// Reads the newest such error of the rows that aren't parked.
@@ -117,9 +115,8 @@ async fn fetch(
     trial: Option<Uuid>,
 ) -> Result<RejectedMessages> {
     let unparked_error = fetch_unparked_error(tx).await?;
-    let query = statement_if(tx.capabilities().has_dead_letters(), PARKED);
     let role = reader.required_role(&tx.capabilities().session_role);
-    let query = query
+    let query = statement(PARKED)
         .param("service", tx.service())
         .param("actor", reader.name.clone())
         .param("role", role.map(str::to_owned));
@@ -198,7 +195,7 @@ pub async fn find_streams_with_letters(
     tx: &mut ReadTx<'_>,
     streams: Vec<Uuid>,
 ) -> Result<BTreeSet<Uuid>> {
-    if streams.is_empty() || !tx.capabilities().has_dead_letters() {
+    if streams.is_empty() {
         return Ok(BTreeSet::new());
     }
     let query = statement(STREAMS_WITH_LETTERS).param("streams", streams);

@@ -179,7 +179,7 @@ async fn read_evidence(tx: &mut ReadTx<'_>, query: Statement) -> Result<Evidence
     let knows_archive = LIFECYCLE.iter().all(|table| schema.can_read(table));
     let knows_allowances =
         !schema.has_table(MIXING_ALLOWANCES) || schema.can_read(MIXING_ALLOWANCES);
-    let refuses_mixing = schema.recovery_rules().follows_message && knows_allowances;
+    let refuses_mixing = schema.rules.follows_message && knows_allowances;
     let rows: Vec<RerunEvidenceRow> = tx
         .fetch_all("check whether the messages may run again", query)
         .await?;

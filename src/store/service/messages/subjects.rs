@@ -50,7 +50,7 @@ pub async fn of_dead_letters(
     ids: &[Uuid],
     judge: Option<&Judge>,
 ) -> Result<Vec<(Uuid, ItemSubject)>> {
-    if ids.is_empty() || !tx.capabilities().has_dead_letters() {
+    if ids.is_empty() {
         return Ok(Vec::new());
     }
 

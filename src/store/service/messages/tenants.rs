@@ -52,7 +52,6 @@ pub async fn count(
     filter: &DeadLetterFilter,
     mut on_group: impl FnMut(HistogramGroup),
 ) -> Result<()> {
-    tx.capabilities().require_dead_letters()?;
     partial_reads::narrow_dead_letters(tx, filter).await?;
     let admitted = verdict_filter::admitted_dead_letters(tx, filter).await?;
     let count =

@@ -49,14 +49,6 @@ WHERE c.relname = ANY ('{
     idx_outbox_stream_run, wh_dead_letters_source_lookup_idx, findings_probed_idx
 }'::name[])
 UNION ALL
--- The one trigger that whizbang adapts to.
-SELECT c.relnamespace::pg_catalog.regnamespace::text, 'trg_wh_unflagged_cursor_names_no_trigger',
-       pg_catalog.has_schema_privilege(c.relnamespace, 'USAGE'), false, NULL, NULL, NULL, false, false
-FROM pg_catalog.pg_class AS c
-WHERE c.relname = 'wh_perspective_cursors'
-  AND (SELECT true FROM pg_catalog.pg_trigger AS t
-       WHERE t.tgrelid = c.oid AND t.tgname = 'trg_wh_unflagged_cursor_names_no_trigger')
-UNION ALL
 -- The service functions that whizbang adapts to.
 SELECT p.pronamespace::pg_catalog.regnamespace::text, p.proname::text || '()',
        pg_catalog.has_schema_privilege(p.pronamespace, 'USAGE'), pg_catalog.has_function_privilege(p.oid, 'EXECUTE'),
@@ -64,8 +56,12 @@ SELECT p.pronamespace::pg_catalog.regnamespace::text, p.proname::text || '()',
 FROM pg_catalog.pg_proc AS p
 WHERE p.proname = ANY ('{
     wh_instance_may_claim, wh_role_is_held, wh_partition_map_is_valid,
-    wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort, wh_drop_exhausted_inbox_rows,
-    claim_orphaned_outbox, submit_request, abandon_request
+    wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort, wh_report_inbox_rows_awaiting_head,
+    fetch_outbox_batch, fetch_outbox_batch_in_stream_order,
+    claim_orphaned_outbox, move_to_dead_letters, submit_request, abandon_request
 }'::name[])
-  -- Every service has this claim. Only the version that takes a stream's rows in runs is of interest.
-  AND (p.proname <> 'claim_orphaned_outbox' OR 'p_run_length' = ANY (p.proargnames));
+  -- Every service has these two. They are listed only if the claim takes a stream's rows in runs, and if the move is
+  -- broken: it compares its argument with a table's name that a driver has qualified with the schema.
+  AND CASE p.proname WHEN 'claim_orphaned_outbox' THEN 'p_run_length' = ANY (p.proargnames)
+                     WHEN 'move_to_dead_letters' THEN pg_catalog.strpos(p.prosrc, '.wh_outbox'' THEN') > 0
+                     ELSE true END;

@@ -218,9 +218,7 @@ async fn find_by_path(
     if tx.capabilities().has_table("wh_event_store") {
         queries.push(PROJECTIONS_BY_PATH);
     }
-    if tx.capabilities().has_dead_letters() {
-        queries.push(LETTERS_BY_PATH);
-    }
+    queries.push(LETTERS_BY_PATH);
 
     let saga_ids = Vec::from_iter(sagas.iter().flat_map(|saga| spellings(&saga.saga_id)));
     let mut messages = Vec::new();
@@ -377,7 +375,7 @@ pub async fn find_with_holds(
     rule: &SagaMessageMatch,
     saga_ids: Vec<String>,
 ) -> Result<Vec<String>> {
-    if saga_ids.is_empty() || !tx.capabilities().has_dead_letters() {
+    if saga_ids.is_empty() {
         return Ok(Vec::new());
     }
 

@@ -1,12 +1,13 @@
-//! The tables, columns and functions that a service's schema has. Code adapts to these; the era is
-//! only for display.
+//! The tables, columns and functions that a service's schema has. How the service behaves is in
+//! [`Rules`].
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use crate::domain::attempt_limit::{AttemptLimit, AttemptLimits};
 use crate::domain::backoff::RetryCounter;
-use crate::domain::dead_letter::RecoveryRules;
+use crate::domain::release::{CANNOT_DEAD_LETTER, Marker, Release, Rules, UPGRADE_TO_DEAD_LETTER};
+use crate::domain::replay::restore::LaterColumns;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
@@ -14,7 +15,7 @@ pub use crate::store::postgres::catalog::Capabilities;
 use crate::store::postgres::read::ReadTx;
 use crate::store::service::read::PROBE;
 
-/// The columns needed to requeue a row. Every era has them.
+/// The columns needed to requeue a row. Every release has them.
 const REQUEUE_COLUMNS: [(&str, &[&str]); 3] = [
     (
         "wh_outbox",
@@ -127,9 +128,10 @@ impl Capabilities {
         self.tables.contains_key(&format!("{name}()"))
     }
 
-    /// The limits of attempts, unless the rows disprove them. A service without dead letters has none.
+    /// The limits of attempts, unless the rows disprove them. A service that can't dead-letter has
+    /// none.
     pub fn attempt_limits(&self) -> AttemptLimits {
-        if self.has_dead_letters() {
+        if self.rules.can_dead_letter {
             self.configured_limits
         } else {
             AttemptLimits::uniform(AttemptLimit::Unlimited)
@@ -138,15 +140,14 @@ impl Capabilities {
 
     /// The highest count with which the service is expected to put a row into a back-off.
     pub(in crate::store) fn last_expected_try(&self, table: WorkTable) -> i64 {
-        let counts_failures = self.has_column("wh_perspective_events", "failures");
         let counter = match table {
-            WorkTable::Perspective if counts_failures => RetryCounter::Failures,
+            WorkTable::Perspective if self.rules.counts_failures => RetryCounter::Failures,
             _ => RetryCounter::Attempts,
         };
         self.attempt_limits().of(table).last_expected_try(counter)
     }
 
-    /// Whether the inbox keeps its work state in wh_inbox_state (facts §0, era D).
+    /// Whether the inbox keeps its work state in wh_inbox_state (facts §1.3).
     pub fn has_split_inbox(&self) -> bool {
         self.has_table("wh_inbox_state")
     }
@@ -156,54 +157,21 @@ impl Capabilities {
         self.has_table("wh_event_body")
     }
 
-    /// Whether the service claims as Whizbang 0.2350.0 and later do. The inbox got its priorities
-    /// directly after those rules, and was split only later (facts §20.5).
-    fn claims_by_stream(&self) -> bool {
-        self.has_column("wh_inbox", "priority") || self.has_split_inbox()
+    /// Whether an outbox message can wait for its event's commit sequence (facts §4).
+    pub fn holds_messages_for_sequence(&self) -> bool {
+        self.has_column("wh_outbox", "sequence_hold_until")
     }
 
-    /// Whether an outbox row waiting to be grouped blocks later rows of its stream (facts §6.16).
-    pub fn grouped_rows_block(&self) -> bool {
-        self.has_column("wh_outbox", "coalesce_group") && !self.claims_by_stream()
+    /// Whether outbox messages can wait to be grouped (facts §6.16).
+    pub fn groups_messages(&self) -> bool {
+        self.has_column("wh_outbox", "coalesce_group")
     }
 
-    /// Whether an inbox row without a stream may never run (facts §4).
-    pub fn skips_streamless_rows(&self) -> bool {
-        self.claims_by_stream()
-    }
-
-    /// Whether a received event that is not stored yet holds back the later events of its stream
-    /// (facts §4).
-    ///
-    /// No schema object identifies this behavior, so we infer it from era E's recovery, which was
-    /// released shortly after it.
-    pub fn has_inbox_chain(&self) -> bool {
-        self.recovery_rules().follows_message
-            && self.has_column("wh_inbox_state", "chain_emitted_at")
-    }
-
-    /// Whether the claims ignore a stream's owner that isn't live (facts §17.2). That change left
-    /// no trace in the catalog, so we check for the function that the previous migration added.
-    pub fn ignores_lapsed_owners(&self) -> bool {
-        self.has_function("wh_instance_is_live")
-    }
-
-    /// Whether blocked rows can fill the window of this table's claim (facts §16.6). No object
-    /// reliably shows that, so we check for the split inbox, which came within weeks of it.
-    pub fn has_claim_window(&self, table: WorkTable) -> bool {
-        table != WorkTable::Inbox && self.has_split_inbox()
-    }
-
-    /// Whether a change may set rows of this table aside: to keep them out of the claim's window,
-    /// or to hold them behind a stopped outbox row of their store call.
-    pub fn sets_aside(&self, table: WorkTable) -> bool {
-        table == WorkTable::Outbox || self.has_claim_window(table)
-    }
-
-    /// Whether the outbox's worker stops a stream when one of its messages fails (facts §18.1).
-    /// The probe lists the claim only if it has the argument that came with that.
-    pub fn stops_stream_at_failure(&self) -> bool {
-        self.has_function("claim_orphaned_outbox")
+    pub fn later_columns(&self, table: WorkTable) -> LaterColumns {
+        LaterColumns {
+            has_priority: self.has_column(table.wh_name(), "priority"),
+            has_flags: self.has_column(table.wh_name(), "flags"),
+        }
     }
 
     /// Whether an index covers all waiting outbox rows of a stream. The probe lists this index
@@ -217,32 +185,8 @@ impl Capabilities {
         self.has_table("wh_dead_letters_source_lookup_idx")
     }
 
-    /// Whether a projection item counts as late by its event's version rather than its id
-    /// (facts §1.5). That change left no trace in the catalog, so we check for positions, which the
-    /// next migration added.
-    pub fn orders_by_version(&self) -> bool {
-        self.has_column("wh_outbox", "emission_position")
-    }
-
-    /// Whether the workers send, store and run the rows that they have leased together in the order
-    /// of their ids, because those have no positions (facts §19.2, §20.3).
-    pub fn sorts_by_id(&self) -> bool {
-        !self.has_column("wh_outbox", "emission_position")
-    }
-
-    /// Whether a finished rewind leaves no times in its cursor (facts §20.4). The probe lists this
-    /// trigger among the tables.
-    pub fn clears_finished_rewinds(&self) -> bool {
-        self.has_table("trg_wh_unflagged_cursor_names_no_trigger")
-    }
-
-    /// Whether dead letters exist at all (facts §0: era A has none).
-    pub fn has_dead_letters(&self) -> bool {
-        self.has_table("wh_dead_letters")
-    }
-
-    /// The schema that holds the dead letters: the service's, or in era B `public`, which services
-    /// share.
+    /// The schema that holds the dead letters: the service's, or before 0.1024.0 `public`, which
+    /// services share.
     pub fn dead_letter_schema(&self) -> &str {
         if self.dead_letters_in_public {
             "public"
@@ -254,63 +198,49 @@ impl Capabilities {
     /// Whether the service's retries damage outbox messages, and the role can tell them from
     /// whizbang's replays.
     pub fn reveals_damaging_retries(&self) -> bool {
-        self.has_damaging_retries() && !self.is_audit_log_hidden()
+        !self.rules.follows_message && !self.is_audit_log_hidden()
     }
 
-    pub fn has_damaging_retries(&self) -> bool {
-        self.has_dead_letters() && !self.recovery_rules().follows_message
+    /// Chooses the release by its marker, and takes its rules.
+    pub(in crate::store) fn detect_release(&mut self) {
+        self.release = Release::detect(|marker| match marker {
+            Marker::Table(table) => self.has_table(table),
+            Marker::Column(table, column) => self.has_column(table, column),
+            Marker::Function(function) => self.has_function(function),
+            // The probe lists the claim only if it has that argument.
+            Marker::ClaimInRuns => self.has_function("claim_orphaned_outbox"),
+        });
+
+        self.rules = self.release.rules;
+        // The probe lists this function only if it is broken.
+        self.rules.can_dead_letter = !self.has_function("move_to_dead_letters");
     }
 
-    /// The rules of the service's automatic recovery. We cannot inspect the sweep itself, but it
-    /// changed when campaigns were added (facts §3.1), so we check for their table.
-    pub fn recovery_rules(&self) -> RecoveryRules {
-        RecoveryRules {
-            sweep_keeps_held: self.has_table("wh_dlq_probe_campaigns"),
-            follows_message: self.has_column("wh_outbox", "recovered_from_dead_letter_id"),
+    /// Fails if the service's own function can't make a dead letter.
+    pub fn require_dead_lettering(&self) -> Result<()> {
+        if self.rules.can_dead_letter {
+            return Ok(());
         }
+
+        let park = command!("park ID");
+        Err(Error::schema(CANNOT_DEAD_LETTER)
+            .hint(UPGRADE_TO_DEAD_LETTER)
+            .hint(format!("until then, {park} stops a message's retries")))
     }
 
-    /// The era's letter, for display only (facts §0).
-    pub fn era(&self) -> &'static str {
-        if !self.has_dead_letters() {
-            "A"
-        } else if self.has_column("wh_outbox", "emission_position") {
-            "E+"
-        } else if self.recovery_rules().follows_message {
-            "E"
-        } else if self.has_split_inbox() {
-            "D"
-        } else if self.dead_letters_in_public {
-            "B"
-        } else if self.has_column("wh_perspective_events", "failures")
-            || self.has_column("wh_outbox", "priority")
-            || self.claims_by_stream()
-        {
-            "C+"
-        } else {
-            "C"
-        }
-    }
-
-    pub fn require_dead_letters(&self) -> Result<()> {
-        if self.has_dead_letters() {
+    /// Fails unless the schema is that of a supported version of the library.
+    pub(in crate::store) fn require_supported_schema(&self) -> Result<()> {
+        self.require_library_tables()?;
+        if self.has_table("wh_dead_letters") {
             return Ok(());
         }
 
         Err(Error::schema(format!(
-            "service '{}' has no dead-letter table: wh_dead_letters was not found in its schema or \
-             in public",
+            "service '{}' is unsupported, because wh_dead_letters is neither in its schema nor in \
+             public",
             self.service
         ))
-        .hint(
-            "upgrade the service's Whizbang library to 0.958.0 or later; until then, failing \
-             rows are retried indefinitely",
-        )
-        .hint(format!(
-            "run {} and {}, which work without dead letters",
-            command!("poison list"),
-            command!("stream blocked")
-        )))
+        .hint("upgrade the service to Whizbang 0.958.0 or later"))
     }
 
     /// Fails if someone has created tables with the library's names by hand. Each command would
@@ -318,7 +248,7 @@ impl Capabilities {
     ///
     /// Every version of the library registers its instances and stores events, so a schema with
     /// both tables may be that of a newer one.
-    pub fn require_library_tables(&self) -> Result<()> {
+    fn require_library_tables(&self) -> Result<()> {
         if self.has_table("wh_service_instances") && self.has_table("wh_event_store") {
             return Ok(());
         }
@@ -366,6 +296,11 @@ impl Capabilities {
 }
 
 impl ReadTx<'_> {
+    /// How the service behaves.
+    pub fn rules(&self) -> Rules {
+        self.capabilities.rules
+    }
+
     /// Whether an optional check can read `table`. If the table exists but the role has no grant
     /// for it, the check is noted as skipped, and the command ends with one warning.
     pub fn can_check(&self, table: &str) -> bool {

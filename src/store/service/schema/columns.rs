@@ -18,7 +18,7 @@ queries! {
     IMAGE_COLUMNS = [include_str!("columns/image_columns.sql")];
 }
 
-/// The tables we insert into, with their known columns across all eras (facts §1.1 to §1.9).
+/// The tables we insert into, with their known columns in all releases (facts §1.1 to §1.9).
 pub const KNOWN_COLUMNS: [(&str, &[&str]); 5] = [
     (
         "wh_outbox",
@@ -49,6 +49,7 @@ pub const KNOWN_COLUMNS: [(&str, &[&str]); 5] = [
             "recovered_from_dead_letter_id",
             "sequence_hold_until",
             "emission_position",
+            "intake_owner",
         ],
     ),
     (
@@ -78,6 +79,9 @@ pub const KNOWN_COLUMNS: [(&str, &[&str]); 5] = [
             "priority",
             "chain_emitted_at",
             "arrival_position",
+            "source_predecessor_sequence",
+            "predecessor_wait_ms",
+            "source_stream_version",
         ],
     ),
     (
@@ -100,6 +104,7 @@ pub const KNOWN_COLUMNS: [(&str, &[&str]); 5] = [
             "chain_emitted_at",
             "recovered_from_dead_letter_id",
             "derivation_scheme",
+            "intake_owner",
         ],
     ),
     (
@@ -124,6 +129,7 @@ pub const KNOWN_COLUMNS: [(&str, &[&str]); 5] = [
             "priority",
             "recovered_from_dead_letter_id",
             "stream_version",
+            "intake_owner",
         ],
     ),
     (
@@ -156,18 +162,23 @@ pub const KNOWN_COLUMNS: [(&str, &[&str]); 5] = [
             "error_fingerprint",
             "error_fingerprint_version",
             "stack_id",
+            "failure_count",
+            "last_failed_at",
+            "held_by_operator",
         ],
     ),
 ];
 
 /// The known triggers on those tables (facts §1.16).
-pub const KNOWN_TRIGGERS: [&str; 7] = [
+pub const KNOWN_TRIGGERS: [&str; 9] = [
     "trg_wh_collective_progress_abandon",
     "trg_wh_collective_progress_forget",
     "trg_wh_collective_progress_recovered",
     "wh_perspective_events_fill_stream_version_trg",
     "wh_inbox_fill_source_defaults_trg",
     "trg_wh_dead_letters_notify",
+    "trg_wh_dead_letters_fold_awaiting_restore",
+    "trg_wh_dead_letters_settle_superseded_copies",
     "trg_wh_dead_letters_settle_superseded_recovery",
 ];
 

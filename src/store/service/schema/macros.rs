@@ -27,6 +27,7 @@ use crate::domain::diagnosis::cause::USUAL_WAIT;
 use crate::domain::error_text::{LASTING_REJECTION, MAX_CHARS_READ};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::max_attempts_by_reason;
+use crate::domain::release::Rules;
 use crate::domain::replay::waves::{MARK_OFFSET, WAVE_WAIT};
 use crate::domain::row_wait::LATE_AFTER;
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -65,25 +66,16 @@ const MARK: char = '\0';
 /// Everything about a schema on which an expansion depends.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct SchemaTraits {
-    recovery_follows_message: bool,
-    sweep_keeps_held: bool,
+    rules: Rules,
     reveals_damaging_retries: bool,
-    has_commit_sequences: bool,
-    orders_by_version: bool,
-    clears_finished_rewinds: bool,
     has_arrival_positions: bool,
 }
 
 impl SchemaTraits {
     fn of(schema: &Capabilities) -> Self {
-        let rules = schema.recovery_rules();
         Self {
-            recovery_follows_message: rules.follows_message,
-            sweep_keeps_held: rules.sweep_keeps_held,
+            rules: schema.rules,
             reveals_damaging_retries: schema.reveals_damaging_retries(),
-            has_commit_sequences: schema.has_column("wh_event_store", "commit_sequence"),
-            orders_by_version: schema.orders_by_version(),
-            clears_finished_rewinds: schema.clears_finished_rewinds(),
             has_arrival_positions: schema.has_column("wh_inbox", "arrival_position"),
         }
     }
@@ -181,13 +173,12 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "wave_mark_offset" => |_, _| Some(format!("interval '{} s'", MARK_OFFSET.as_secs())),
         "aside_micros" => |_, _| Some(SET_ASIDE_MICROS.to_string()),
         "aside_mark" => |_, _| Some(format!("timestamptz '{}'", SET_ASIDE_MARK.rfc3339())),
-        "recovery_follows_message" => |_, it| Some(it.recovery_follows_message.to_string()),
+        "recovery_follows_message" => |_, it| Some(it.rules.follows_message.to_string()),
         "reveals_damaging_retries" => |_, it| Some(it.reveals_damaging_retries.to_string()),
-        "has_commit_sequences" => |_, it| Some(it.has_commit_sequences.to_string()),
-        "orders_by_version" => |_, it| Some(it.orders_by_version.to_string()),
+        "orders_by_version" => |_, it| Some(it.rules.orders_by_version.to_string()),
         "has_arrival_positions" => |_, it| Some(it.has_arrival_positions.to_string()),
-        "clears_finished_rewinds" => |_, it| Some(it.clears_finished_rewinds.to_string()),
-        "sweep_keeps_held" => |_, it| Some(it.sweep_keeps_held.to_string()),
+        "clears_finished_rewinds" => |_, it| Some(it.rules.clears_finished_rewinds.to_string()),
+        "sweep_keeps_held" => |_, it| Some(it.rules.sweep_keeps_held.to_string()),
         _ => return None,
     })
 }
@@ -334,11 +325,8 @@ mod tests {
 
     #[test]
     fn each_kind_of_schema_gets_its_own_expansion() {
-        let column = "recovered_from_dead_letter_id".to_owned();
-        let newer = Capabilities {
-            tables: [("wh_outbox".to_owned(), [column].into())].into(),
-            ..Capabilities::default()
-        };
+        let mut newer = Capabilities::default();
+        newer.rules.follows_message = true;
 
         assert!(expanded("is_back_in_queue(a)").starts_with("(false AND (a."));
         assert!(expand("is_back_in_queue(b)", &newer).starts_with("(true AND (b."));

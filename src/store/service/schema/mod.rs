@@ -7,4 +7,5 @@ mod macros;
 pub mod privileges;
 mod query_text;
 pub mod shapes;
+pub mod version;
 pub mod whizbang_schema;

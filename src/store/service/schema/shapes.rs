@@ -13,8 +13,7 @@
 //! | `work` | The state of all three work tables |
 //! | `outbox_part`, `dead_letters_part` | The table's, up to the scan cutoff if there is one |
 //! | `events`, `event_rows` | Stored events, with or without a lookup of their bodies |
-//! | `any_dead_letters` | The dead letters, or none if the service keeps none |
-//! | `old_dead_letters` | The copies that an upgrade from era B has left in `public`, or none |
+//! | `old_dead_letters` | The copies that an upgrade to 0.1024.0 has left in `public`, or none |
 //! | `whizbang_operator.items` | The items of the audit log, without the contents of other services' |
 //! | `recorded_items`, `recorded_operations` | The audit log, or none before `migrate run` |
 //! | `readable_items`, `readable_operations` | The same, or none if the role can't read it |
@@ -111,8 +110,6 @@ fn shape_definition(
         }
         "events" | "event_rows" => table("wh_event_store"),
         "deduplication_rows" => table("wh_message_deduplication"),
-        "any_dead_letters" if schema.has_dead_letters() => table("wh_dead_letters"),
-        "any_dead_letters" => subquery(include_str!("shapes/no_dead_letters.sql")),
         "old_dead_letters" if schema.dead_letters_left_in_public => {
             "public.wh_dead_letters".to_owned()
         }
@@ -187,7 +184,7 @@ fn with_is_unstored(rows: String, mentions: &Mentions, schema: &Capabilities) ->
         return rows;
     }
 
-    let is_unstored = if schema.has_inbox_chain() {
+    let is_unstored = if schema.rules.has_inbox_chain {
         macros::expand(&strip_comments(IS_UNSTORED), schema)
     } else {
         "false".to_owned()
@@ -236,11 +233,16 @@ const NO_OPERATIONS: &str = "
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,
 /// its table, and the columns that statements read.
-const OPTIONAL_SHAPES: [(&str, &str, &str); 12] = [
+const OPTIONAL_SHAPES: [(&str, &str, &str); 13] = [
     (
         "schema_versions",
         "wh_schema_versions",
-        "NULL::int AS id, NULL::text AS library_version",
+        "NULL::int AS id, NULL::text AS library_version, NULL::timestamptz AS applied_at",
+    ),
+    (
+        "service_instances",
+        "wh_service_instances",
+        "NULL::timestamptz AS started_at",
     ),
     (
         "service_config",
@@ -316,21 +318,19 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
         ],
         "wh_perspective_events" => {
             // The count that decides dead-lettering (facts §1.4).
-            let tries = if schema.has_column(table, "failures") {
+            let tries = if schema.rules.counts_failures {
                 "coalesce(failures, attempts)"
             } else {
                 "attempts"
             };
             vec![
                 ("failures", "NULL::int"),
-                ("partition_number", "NULL::int"),
                 ("priority", "NULL::int"),
                 ("tries", tries),
             ]
         }
         "wh_message_deduplication" => vec![("observation_count", "NULL::int")],
         "wh_event_store" => vec![
-            ("commit_sequence", "NULL::bigint"),
             ("origin_service_id", "NULL::uuid"),
             ("origin_commit_sequence", "NULL::bigint"),
             ("supersede_key", "NULL::text"),

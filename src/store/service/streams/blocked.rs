@@ -223,6 +223,7 @@ pub async fn find_blocked(
         .into_iter()
         .filter(|table| filter.includes(*table))
         .map(|table| TableSearch {
+            has_split_inbox: tx.capabilities().has_split_inbox(),
             table,
             filter,
             after,
@@ -367,6 +368,7 @@ struct TableSearch<'s> {
     circumstances: &'s ServiceCircumstances,
     limit: i64,
     last_try: i64,
+    has_split_inbox: bool,
     cut: Option<ScanCutoff>,
 }
 
@@ -377,7 +379,7 @@ impl TableSearch<'_> {
     fn is_thorough(&self, large: &LargeTables) -> bool {
         let large = match self.table {
             WorkTable::Outbox => large.outbox,
-            WorkTable::Inbox => large.inbox && !self.circumstances.has_split_inbox,
+            WorkTable::Inbox => large.inbox && !self.has_split_inbox,
             WorkTable::Perspective => false,
         };
         // Finding unindexed rows takes a full scan.
@@ -437,7 +439,7 @@ impl TableSearch<'_> {
             WorkTable::Outbox => {
                 "outbox rows that have a lease with no expiry or are overdue for grouping"
             }
-            WorkTable::Inbox if self.circumstances.has_split_inbox => {
+            WorkTable::Inbox if self.has_split_inbox => {
                 "inbox rows that are parked, leased with no expiry or missing a wh_inbox_state row"
             }
             WorkTable::Inbox => "inbox rows leased with no expiry",
@@ -474,9 +476,10 @@ impl TableSearch<'_> {
             .with_scan_cutoff(self.cut);
 
         match self.table {
-            WorkTable::Outbox => find
-                .param("stalled_only", self.filter.stalled_only)
-                .param("grouped_rows_block", self.circumstances.grouped_rows_block),
+            WorkTable::Outbox => find.param("stalled_only", self.filter.stalled_only).param(
+                "grouped_rows_block",
+                self.circumstances.rules.grouped_rows_block,
+            ),
             WorkTable::Inbox => {
                 let streamless_claim_limit = self.circumstances.streamless_claim_limit();
                 let rank = streamless_claim_limit
@@ -489,7 +492,7 @@ impl TableSearch<'_> {
                     )
                     .param("only_owner_rank", rank)
                     .param("instance_count", self.circumstances.claimer_count())
-                    .param("has_schedule_index", !self.circumstances.has_split_inbox)
+                    .param("has_schedule_index", !self.has_split_inbox)
                     .param("stalled_only", self.filter.stalled_only)
             }
             WorkTable::Perspective => find
@@ -502,17 +505,13 @@ impl TableSearch<'_> {
                 .param(
                     "stopped_owners_block",
                     self.circumstances.has_live_instance()
-                        && !self.circumstances.ignores_lapsed_owners,
+                        && !self.circumstances.rules.ignores_lapsed_owners,
                 )
                 .param(
                     "ignores_lapsed_owners",
-                    self.circumstances.ignores_lapsed_owners,
+                    self.circumstances.rules.ignores_lapsed_owners,
                 )
-                .param("live_instances", self.circumstances.live_instance_ids())
-                .param(
-                    "has_partitions",
-                    self.circumstances.has_projection_partitions,
-                ),
+                .param("live_instances", self.circumstances.live_instance_ids()),
         }
     }
 }

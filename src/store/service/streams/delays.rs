@@ -93,12 +93,6 @@ columns!(OwnedPartitions {
     overdue
 });
 
-fn has_commit_sequences(tx: &ReadTx<'_>) -> bool {
-    let capabilities = tx.capabilities();
-    capabilities.has_column("wh_outbox", "sequence_hold_until")
-        && capabilities.has_column("wh_event_store", "commit_sequence")
-}
-
 fn has_partition_owners(tx: &ReadTx<'_>) -> bool {
     let capabilities = tx.capabilities();
     capabilities.can_read("wh_partition_ownership")
@@ -112,7 +106,7 @@ pub async fn are_possible(tx: &mut ReadTx<'_>) -> Result<bool> {
     if has_partition_owners(tx) {
         return Ok(true);
     }
-    if !has_commit_sequences(tx) {
+    if !tx.capabilities().holds_messages_for_sequence() {
         return Ok(false);
     }
 
@@ -125,7 +119,7 @@ pub async fn are_possible(tx: &mut ReadTx<'_>) -> Result<bool> {
 /// The query for the outbox messages that wait for their events' commit sequence, as a
 /// [`HeldBackMessages`].
 pub(super) fn unstamped_query(tx: &ReadTx<'_>) -> Statement {
-    statement_if(has_commit_sequences(tx), UNSTAMPED)
+    statement_if(tx.capabilities().holds_messages_for_sequence(), UNSTAMPED)
 }
 
 /// The queries behind [`look_for_outage`], for prefetching.
@@ -213,7 +207,7 @@ pub(super) fn add_claim_results(
 /// The query for how long outbox messages wait for their events' commit sequence. See
 /// [`add_to_rows`].
 pub(super) fn held_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
-    statement_if(has_commit_sequences(tx), HELD).param("ids", ids)
+    statement_if(tx.capabilities().holds_messages_for_sequence(), HELD).param("ids", ids)
 }
 
 /// The query for the owners of these rows' partitions. See [`add_to_rows`].

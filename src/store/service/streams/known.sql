@@ -6,6 +6,6 @@ SELECT
     is_large_work_table('wh_inbox') AS large_inbox
 FROM (
     SELECT count(*) AS count, count(*) FILTER (WHERE stands_for_message(d)) AS unrecovered
-    FROM any_dead_letters AS d
+    FROM wh_dead_letters AS d
     WHERE d.stream_id = $stream
 ) AS dead

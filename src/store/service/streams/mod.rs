@@ -1,7 +1,7 @@
 //! Resolves ids to streams and reads the facts needed to explain a stream.
 //!
-//! Era C indexes only the scheduled outbox rows of a stream. So blocking rows are read first, by
-//! index, and scans run last under their own timeout.
+//! Whizbang 0.1024.0 indexes only the scheduled outbox rows of a stream. So blocking rows are read
+//! first, by index, and scans run last under their own timeout.
 
 mod blocked;
 pub mod delays;
@@ -237,7 +237,7 @@ const STREAM_CONTEXT: &str = "read the stream";
 fn first_batch_queries(tx: &ReadTx<'_>, stream: Uuid) -> [Statement; 4] {
     let capabilities = tx.capabilities();
     let full_scan = false;
-    let grouped_rows_block = capabilities.grouped_rows_block();
+    let grouped_rows_block = capabilities.rules.grouped_rows_block;
     let outbox = if capabilities.has_outbox_stream_index() {
         lane_query(OUTBOX_LANE, stream)
             .param("full_scan", full_scan)
@@ -339,14 +339,14 @@ const HOLDERS_CONTEXT: &str = "read the stream owners";
 
 /// The query for which instances own streams, which affects inbox rows without one (facts §4).
 fn holders_query(tx: &ReadTx<'_>) -> Statement {
-    statement_if(tx.capabilities().skips_streamless_rows(), STREAM_HOLDERS)
+    statement_if(tx.rules().skips_streamless_rows, STREAM_HOLDERS)
 }
 
 const STARVING_ROWS_CONTEXT: &str = "check why the inbox is not being claimed";
 
 /// The query for inbox rows that keep others from being claimed (facts §4).
 fn starving_rows_query(tx: &ReadTx<'_>) -> Statement {
-    statement_if(tx.capabilities().skips_streamless_rows(), STARVING_INBOX)
+    statement_if(tx.rules().skips_streamless_rows, STARVING_INBOX)
 }
 
 fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> ServiceCircumstances {
@@ -354,16 +354,7 @@ fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Service
         now: Some(tx.now()),
         instances,
         is_audit_log_hidden: tx.capabilities().is_audit_log_hidden(),
-        grouped_rows_block: tx.capabilities().grouped_rows_block(),
-        stops_stream_at_failure: tx.capabilities().stops_stream_at_failure(),
-        sorts_by_id: tx.capabilities().sorts_by_id(),
-        has_split_inbox: tx.capabilities().has_split_inbox(),
-        skips_streamless_rows: tx.capabilities().skips_streamless_rows(),
-        ignores_lapsed_owners: tx.capabilities().ignores_lapsed_owners(),
-        lacks_dead_letters: !tx.capabilities().has_dead_letters(),
-        has_projection_partitions: tx
-            .capabilities()
-            .has_column("wh_perspective_events", "partition_number"),
+        rules: tx.rules(),
         ..ServiceCircumstances::default()
     }
 }
@@ -406,7 +397,7 @@ async fn examine_stream(
     if !capabilities.has_outbox_stream_index() {
         let scan = lane_query(OUTBOX_LANE, stream)
             .param("full_scan", full_scan)
-            .param("grouped_rows_block", capabilities.grouped_rows_block());
+            .param("grouped_rows_block", capabilities.rules.grouped_rows_block);
         scans.push((WorkTable::Outbox, scan));
     }
 

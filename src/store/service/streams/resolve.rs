@@ -53,7 +53,7 @@ pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<ResolvedStream> {
         .fetch_one(error_context, statement(RESOLVE).param("id", id))
         .await?;
 
-    if tx.capabilities().has_dead_letters() && !resolved.is_found() {
+    if !resolved.is_found() {
         let dead_letter: Option<DeadSourceRow> = tx
             .fetch_optional(error_context, statement(BY_SOURCE).param("message", id))
             .await?;

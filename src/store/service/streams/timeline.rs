@@ -168,9 +168,7 @@ pub async fn fetch_timeline(
         ),
         query(TIMELINE_PERSPECTIVE),
     ];
-    if tx.capabilities().has_dead_letters() {
-        statements.push(query(TIMELINE_DEAD_LETTERS));
-    }
+    statements.push(query(TIMELINE_DEAD_LETTERS));
 
     let mut positions: Vec<PositionRow> = Vec::new();
     for statement in statements {
@@ -320,26 +318,24 @@ pub async fn find_matching(
         searches.push(search(MATCHING_EVENTS));
     }
 
-    if tx.capabilities().has_dead_letters() {
-        let messages = MessageFilter {
-            conditions: clauses.to_vec(),
-            stream_ids: stream.into_iter().collect(),
-            ..MessageFilter::default()
-        };
-        let filter = DeadLetterFilter {
-            messages,
-            ..DeadLetterFilter::default()
-        };
-        let context = FilterContext::from_tx(tx);
-        let search = filters::bind_dead_letter_filter(
-            MATCHING_DEAD_LETTERS,
-            &filter,
-            &AdmittedRows::ANY,
-            context,
-        )
-        .param("limit", limit + 1);
-        searches.push(search);
-    }
+    let messages = MessageFilter {
+        conditions: clauses.to_vec(),
+        stream_ids: stream.into_iter().collect(),
+        ..MessageFilter::default()
+    };
+    let filter = DeadLetterFilter {
+        messages,
+        ..DeadLetterFilter::default()
+    };
+    let context = FilterContext::from_tx(tx);
+    let search = filters::bind_dead_letter_filter(
+        MATCHING_DEAD_LETTERS,
+        &filter,
+        &AdmittedRows::ANY,
+        context,
+    )
+    .param("limit", limit + 1);
+    searches.push(search);
 
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
     let mut matches = MatchingMessages::default();

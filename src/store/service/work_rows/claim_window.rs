@@ -93,7 +93,7 @@ pub fn crowding_queries(tx: &ReadTx<'_>) -> [Statement; 2] {
 }
 
 fn contents_query(tx: &ReadTx<'_>, table: WorkTable, places: i64) -> Statement {
-    if !tx.capabilities().has_claim_window(table) {
+    if !tx.rules().has_claim_window(table) {
         return statement(NOTHING);
     }
     statement(CONTENTS)
@@ -168,7 +168,7 @@ columns!(BlockingEvent {
 
 /// The query behind [`find_blocking_event`], for prefetching.
 pub fn blocking_event_query(tx: &ReadTx<'_>) -> Statement {
-    statement_if(tx.capabilities().has_inbox_chain(), BLOCKING_EVENT)
+    statement_if(tx.rules().has_inbox_chain, BLOCKING_EVENT)
 }
 
 /// Finds the inbox event that blocks the most others. This reads the whole inbox's state.

@@ -21,7 +21,7 @@ const MAX_ROWS: i64 = 10_000;
 /// other (facts §4).
 ///
 /// Returns `None` if there are too many, or if the query takes over half a second. It can be slow
-/// because era C has no index on all rows of an outbox stream.
+/// because 0.1024.0 has no index on all rows of an outbox stream.
 pub async fn fetch_queued_rows(
     tx: &mut ReadTx<'_>,
     table: WorkTable,
@@ -33,7 +33,7 @@ pub async fn fetch_queued_rows(
 
     let find = match table {
         WorkTable::Outbox => {
-            let grouped_rows_block = tx.capabilities().grouped_rows_block();
+            let grouped_rows_block = tx.rules().grouped_rows_block;
             statement(OUTBOX)
                 .param("streams", streams.to_vec())
                 .param("limit", MAX_ROWS)

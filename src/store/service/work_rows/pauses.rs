@@ -126,12 +126,9 @@ pub struct OrderRisks {
 
 pub async fn find_order_risks(tx: &mut ReadTx<'_>) -> Result<OrderRisks> {
     let schema = tx.capabilities();
-    let query = statement_if(
-        schema.operations_readable && schema.has_dead_letters(),
-        ORDER_RISKS,
-    )
-    .param("service", tx.service())
-    .param("keeps_order", schema.stops_stream_at_failure());
+    let query = statement_if(schema.operations_readable, ORDER_RISKS)
+        .param("service", tx.service())
+        .param("keeps_order", schema.rules.stops_stream_at_failure);
     let [risks] = tx.batch(ERROR_CONTEXT, [query]).await?;
     Ok(read(ERROR_CONTEXT, &risks)?.pop().unwrap_or_default())
 }

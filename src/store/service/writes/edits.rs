@@ -100,7 +100,7 @@ pub async fn send(
         inferred_columns: fetch_inherited_columns(tx, original, restore_priority).await?,
         ..original.clone()
     };
-    if tx.capabilities().recovery_rules().follows_message {
+    if tx.rules().follows_message {
         recover_unlinked(tx, table, edited).await?;
     } else {
         let inserted = replay::requeue(tx, table, &[edited], restore_priority).await?;

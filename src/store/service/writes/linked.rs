@@ -1,6 +1,6 @@
 //! Preserves the older dead letters that the service settles when their message gets a new one.
 //!
-//! Since Whizbang 0.2626, a trigger changes those that are recovering or recovered to held
+//! Since Whizbang 0.2624, a trigger changes those that are recovering or recovered to held
 //! (facts §1.9, §6.32). Code that inserts a dead letter must preserve or record them.
 
 use serde_json::Value;
@@ -29,7 +29,7 @@ struct LinkedLetterRow {
 /// Reads the images of the dead letters that new ones for these messages would settle. Returns
 /// nothing if the service has no such trigger.
 pub async fn snapshot(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> {
-    if messages.is_empty() || !tx.capabilities().recovery_rules().follows_message {
+    if messages.is_empty() || !tx.rules().follows_message {
         return Ok(Vec::new());
     }
 

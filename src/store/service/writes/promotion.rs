@@ -18,7 +18,7 @@ use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::fragments::PROMOTED;
 
 queries! {
-    // Like GENERATION for a shared table (era B), using only dead letters moved by this service's
+    // Like GENERATION for a shared table, using only dead letters moved by this service's
     // instances.
     GENERATION_OF_OWN = ["
         SELECT d.generation FROM wh_dead_letters AS d

@@ -108,7 +108,6 @@ pub async fn fetch_purged(
     purge: Uuid,
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, PurgedLetter>> {
-    tx.capabilities().require_dead_letters()?;
     tx.capabilities().require_audit_log()?;
 
     let service = tx.capabilities().service.clone();

@@ -1,5 +1,5 @@
 //! Replays through the service's own recovery, which has preserved whole messages since Whizbang
-//! 0.2626 (facts §3.4).
+//! 0.2624 (facts §3.4).
 //!
 //! We complete the dead letter and make it pending, call the service's function, and then position
 //! the message in its stream. The dead letter stays linked to the message, and the service settles

@@ -39,7 +39,8 @@ queries! {
         "wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters",
         "wh_message_deduplication"
     ];
-    pub(super) INSERT_NAMED = [NAMED, INSERT], tables: ["wh_outbox"];
+    pub(super) INSERT_NAMED = [NAMED, INSERT],
+        tables: ["wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events"];
     UPDATE_RECORDED = [RECORDED, UPDATE], tables: [
         "wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters"
     ];

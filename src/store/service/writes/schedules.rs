@@ -117,7 +117,7 @@ pub(super) async fn renew_from(tx: &mut AuditedTx<'_>, update: Statement) -> Res
     Ok(())
 }
 
-/// Inserts the missing state rows of an era D inbox (facts §1.3), and returns their ids.
+/// Inserts the missing state rows of a split inbox (facts §1.3), and returns their ids.
 pub async fn insert_missing_states(
     tx: &mut AuditedTx<'_>,
     ids: &[Uuid],

@@ -178,7 +178,7 @@ async fn lock_streams(
         _ if streams.is_empty() => return Ok(Vec::new()),
         WorkTable::Outbox => HOLD_OUTBOX,
         WorkTable::Perspective => HOLD_ITEMS,
-        WorkTable::Inbox if tx.capabilities().has_inbox_chain() => HOLD_INBOX,
+        WorkTable::Inbox if tx.rules().has_inbox_chain => HOLD_INBOX,
         // An older inbox keeps no order (facts §4).
         WorkTable::Inbox => return Ok(Vec::new()),
     };

@@ -247,7 +247,7 @@ pub async fn requeue_promoted(
         .collect();
     result_check::check_rows(tx, table, operation, assigned).await?;
 
-    if table == WorkTable::Perspective && tx.capabilities().recovery_rules().follows_message {
+    if table == WorkTable::Perspective && tx.rules().follows_message {
         flag_rewinds(tx, &inserted).await?;
     }
     Ok(inserted)

@@ -142,11 +142,7 @@ async fn automatic_retries(context: &mut Context<'_>) -> Result<ItemList> {
     let mut list = stream_heads(context, StreamKind::Resuming).await?;
 
     let filter = letter_filter(context, StatusFilter::WILL_BE_RETRIED);
-    let letters = match newest_letters(context, filter, MAX_ITEMS).await {
-        // The service keeps no dead letters.
-        Err(error) if error.status() == ExitStatus::Schema => return Ok(list),
-        letters => letters?,
-    };
+    let letters = newest_letters(context, filter, MAX_ITEMS).await?;
     let ids = letters.lines.iter().map(|it| it.letter.dead_letter_id);
     let spared = find_spared(context, ids).await?;
     let retried = to_list(letters, |mut listed| {

@@ -75,13 +75,7 @@ impl<'a> Role<'a> {
             "{report}"
         );
 
-        let checks = [
-            "era",
-            "unknown-schema",
-            "operator-schema",
-            "functions",
-            "privileges",
-        ];
+        let checks = ["era", "trial", "operator-schema", "functions", "privileges"];
 
         let complains = |finding: &&Value| {
             // A check that fails for a missing grant is reported as a problem under its own name.

@@ -124,10 +124,27 @@ fn a_removed_field_is_noticed_until_the_version_is_raised() {
 
 #[suite::test(quick)]
 fn the_changelog_says_which_versions_were_raised() {
+    // The changelog describes only what has changed since the last release, where these had
+    // version 2 and all others version 1.
+    const RAISED_BEFORE: [&str; 11] = [
+        "affected-messages",
+        "dead-letter",
+        "dead-letter-groups",
+        "dead-letter-histogram",
+        "dead-letters",
+        "fleet-groups",
+        "found",
+        "incident-report",
+        "overview",
+        "plan",
+        "stream-rows",
+    ];
+
     let changelog = include_str!("../../../../CHANGELOG.md");
+    let released_version = |name| if RAISED_BEFORE.contains(&name) { 2 } else { 1 };
     for kind in all_report_kinds()
         .into_iter()
-        .filter(|kind| kind.version > 1)
+        .filter(|kind| kind.version > released_version(kind.name))
     {
         let entry = format!("`{}` is version {}", kind.name, kind.version);
         assert!(changelog.contains(&entry), "CHANGELOG.md lacks: {entry}");

@@ -88,8 +88,8 @@ fn lines_with(text: &str, name: &str) -> String {
     lines.join("\n")
 }
 
-/// Matches a dead letter whose message was requeued. From era E on, it stays marked as recovering
-/// until the message is handled.
+/// Matches a dead letter whose message was requeued. From 0.2624.0 on, it stays marked as
+/// recovering until the message is handled.
 const IS_REQUEUED: &str = "(recovered_at IS NOT NULL OR recovery_status = 1)";
 
 /// Counts the messages in the outbox, and the dead letters whose message was requeued.

@@ -168,7 +168,6 @@ pub async fn group_by_signature(
     limit: i64,
     details: GroupDetails,
 ) -> Result<SignatureGroups> {
-    tx.capabilities().require_dead_letters()?;
     filters::require_evaluable(tx, filter)?;
     let is_partial = partial_reads::narrow_dead_letters(tx, filter).await?;
 

@@ -17,8 +17,8 @@ WITH letter AS NOT MATERIALIZED (
 ), member AS (
     SELECT m.*
     FROM (
-        -- The newest dead letter of a message stands for it. Era B has no index to look up the others, but they are in
-        -- the same stream.
+        -- The newest dead letter of a message stands for it. Whizbang 0.962.0 has no index to look up the others, but
+        -- they are in the same stream.
         SELECT l.*, l.dead_letter_id = ANY ($dead_letters) AS is_given,
                ((l.is_unclosed OR l.queue = 'wh_outbox' AND l.source_id = ANY ($awaiting_resend))
                 AND l.dead_lettered_at = max(l.dead_lettered_at) OVER same_message) IS NOT FALSE AS has_yet_to_run,

@@ -1,5 +1,5 @@
 -- Whether any message or projection has one of these names. The largest table comes last.
-SELECT EXISTS (SELECT FROM any_dead_letters AS d
+SELECT EXISTS (SELECT FROM wh_dead_letters AS d
                WHERE type_is_like(d.message_type, $patterns) OR type_is_like(d.perspective_name, $patterns))
     OR EXISTS (SELECT FROM outbox_rows AS w WHERE type_is_like(w.message_type, $patterns))
     OR EXISTS (SELECT FROM inbox_rows AS w WHERE type_is_like(w.message_type, $patterns))

@@ -1,5 +1,5 @@
 -- Finds messages that the service could still run from more than one dead letter. Dead letters that are held
--- indefinitely do not count: they run only through a replay, which warns about the others. Since Whizbang 0.2626
+-- indefinitely do not count: they run only through a replay, which warns about the others. Since Whizbang 0.2624
 -- the service itself holds older dead letters that way (facts §1.9).
 SELECT d.source_id::text AS key,
        jsonb_build_object(

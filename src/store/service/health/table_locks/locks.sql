@@ -11,7 +11,7 @@ SELECT * FROM (
     JOIN pg_stat_activity AS a ON a.pid = l.pid AND a.datname = current_database()
     LEFT JOIN pg_stat_activity AS blocker ON NOT l.granted AND blocker.pid = (pg_blocking_pids(l.pid))[1]
     WHERE l.mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')
-      -- In era B, the dead letters are in `public`.
+      -- On 0.962.0, the dead letters are in `public`.
       AND (n.nspname = $service OR n.nspname = 'public' AND c.relname = 'wh_dead_letters')
     ORDER BY c.relname, l.granted DESC, a.xact_start
 ) AS locked

@@ -185,7 +185,7 @@ pub async fn search(
 
     let mut scans: Vec<PlaceScan<'_>> = places
         .iter()
-        .map(|&place| PlaceScan::new(place, search, tx.capabilities(), has_many_blocked))
+        .map(|&place| PlaceScan::new(place, search, has_many_blocked))
         .collect();
 
     loop {

@@ -11,7 +11,6 @@ use super::{Coverage, MAX_HITS, SearchDepth, SearchHit, SearchOutcome, SearchPla
 use crate::domain::text_search::ContentSearch;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
-use crate::store::service::schema::capabilities::Capabilities;
 
 /// How many rows of a place are searched whole before its hops are postponed, if that is quick.
 /// This spares small tables a second pass.
@@ -51,18 +50,13 @@ pub(super) struct PlaceScan<'s> {
 }
 
 impl<'s> PlaceScan<'s> {
-    pub fn new(
-        place: SearchPlace,
-        search: &'s ContentSearch,
-        schema: &Capabilities,
-        has_many_blocked: bool,
-    ) -> Self {
+    pub fn new(place: SearchPlace, search: &'s ContentSearch, has_many_blocked: bool) -> Self {
         let start = Pass {
             before: Uuid::max(),
             batch_size: FIRST_BATCH,
             coverage: Coverage {
                 rows: 0,
-                is_complete: place == SearchPlace::DeadLetters && !schema.has_dead_letters(),
+                is_complete: false,
             },
         };
 

@@ -3,7 +3,7 @@
 SELECT found.id, min(found.kind) AS kind
 FROM (
     SELECT k.id, k.kind
-    FROM any_dead_letters AS d
+    FROM wh_dead_letters AS d
     CROSS JOIN LATERAL (VALUES (d.dead_letter_id, 'dead letter'), (d.source_id, 'message'), (d.stream_id, 'stream')) AS k (id, kind)
     UNION ALL
     SELECT k.id, k.kind FROM outbox_rows AS w CROSS JOIN LATERAL (VALUES (w.message_id, 'message'), (w.stream_id, 'stream')) AS k (id, kind)

@@ -2,7 +2,7 @@
 -- come first.
 SELECT w.stream_id AS id
 FROM (
-    SELECT d.stream_id, 0 AS rank FROM any_dead_letters AS d WHERE NOT is_recovered(d) AND NOT is_replaced(d)
+    SELECT d.stream_id, 0 AS rank FROM wh_dead_letters AS d WHERE NOT is_recovered(d) AND NOT is_replaced(d)
     UNION ALL
     SELECT w.stream_id, 1
     FROM (SELECT stream_id, status, is_parked(t) AS is_parked, processed_at FROM outbox_rows AS t

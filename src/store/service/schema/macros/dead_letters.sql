@@ -111,7 +111,7 @@ dead_letter_by_id($id) := SELECT * FROM wh_dead_letters AS letter WHERE letter.d
 -- Like dead_letter_by_id, with the columns of `dead_letters_as_sent`.
 sent_letter_by_id($id) := SELECT * FROM dead_letters_as_sent AS letter WHERE letter.dead_letter_id = $id OFFSET 0;
 
--- Whether its envelope has the other columns of the row too, as it has since Whizbang 0.2626. They are worthless if
+-- Whether its envelope has the other columns of the row too, as it has since Whizbang 0.2624. They are worthless if
 -- the row came from an earlier recovery by the service, which made them up (facts §1.9).
 has_saved_row($letter) :=
     (jsonb_typeof($letter.envelope -> 'is_event') = 'boolean') IS TRUE

@@ -65,7 +65,7 @@ default_priority() := 150;
 background_priority() := 250;
 
 -- Projections wait until an event has its commit sequence, in the schemas that have those.
-is_ready_for_projections($event) := NOT has_commit_sequences() OR $event.commit_sequence IS NOT NULL;
+is_ready_for_projections($event) := $event.commit_sequence IS NOT NULL;
 
 -- Whether a stored event has lost its body (facts §6.37), or null if the event is missing.
 lacks_body($event_id) := SELECT stored.event_data IS NULL FROM events AS stored WHERE stored.event_id = $event_id;

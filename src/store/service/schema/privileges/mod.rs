@@ -171,19 +171,14 @@ impl RequiredPrivileges {
     /// Lists the privileges needed beyond reading.
     ///
     /// It excludes what called functions need in turn. No verb needs direct write access to the
-    /// audit log. Dead letter verbs are omitted if the schema has no dead letters.
-    fn for_schema(capabilities: &Capabilities) -> Self {
+    /// audit log.
+    fn for_schema(_capabilities: &Capabilities) -> Self {
         let mut required = Self::default();
         required.add_service_tables();
         required.add_service_functions();
         required.add_operator_tables();
         required.add_operator_functions();
 
-        if !capabilities.has_dead_letters() {
-            required
-                .0
-                .retain(|required| works_without_dead_letters(required.verb));
-        }
         required
     }
 
@@ -374,15 +369,6 @@ fn change_verbs() -> impl Iterator<Item = &'static str> {
         .chain(OTHER_CHANGE_VERBS)
         .chain(REPAIR_VERBS)
         .chain(DEAD_LETTER_VERBS)
-}
-
-fn works_without_dead_letters(verb: &str) -> bool {
-    matches!(
-        verb,
-        READ | "undo" | "prune" | "acknowledge" | "audit" | APPROVE | REQUEST | RUN
-    ) || WORK_VERBS.contains(&verb)
-        || FINDING_VERBS.contains(&verb)
-        || REPAIR_VERBS.contains(&verb)
 }
 
 /// SQL from the configuration file, with the verb that runs it.

@@ -22,7 +22,7 @@ SELECT d.*,
                    try_uuid(d.envelope #>> '{event_data,h,0,md,AggregateId}'),
                    nil_uuid()
                ),
-               -- Era B has neither imports nor an index for this lookup.
+               -- Whizbang 0.962.0 has neither imports nor an index for this lookup.
                CASE WHEN (SELECT true FROM wh_dead_letters AS import WHERE import.source_table = 'broker' LIMIT 1) THEN (
                    SELECT import.source_id FROM wh_dead_letters AS import
                    WHERE import.source_table = 'broker' AND import.source_id = d.source_id

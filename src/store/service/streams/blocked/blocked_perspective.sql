@@ -8,7 +8,7 @@ WITH item AS NOT MATERIALIZED (
            w.created_at, w.scheduled_for, w.instance_id, w.lease_expiry, w.attempts, w.tries, w.status,
            w.processed_at IS NULL AS is_waiting, is_postponed(w) AS is_postponed, has_timed_lease(w) AS is_leased,
            -- No instance claims an item that has neither a partition nor a stream with an owner.
-           w.processed_at IS NULL AND $has_partitions AND w.partition_number IS NULL AND NOT EXISTS (
+           w.processed_at IS NULL AND w.partition_number IS NULL AND NOT EXISTS (
                SELECT FROM wh_active_streams AS a
                WHERE a.stream_id = w.stream_id AND a.assigned_instance_id IS NOT NULL
                  AND (NOT $ignores_lapsed_owners OR a.assigned_instance_id = ANY ($live_instances))

@@ -3,10 +3,10 @@ SELECT
     EXISTS (SELECT FROM wh_active_streams AS a WHERE a.stream_id = $id)
         OR EXISTS (SELECT FROM perspective_rows AS p WHERE p.stream_id = $id)
         OR EXISTS (SELECT FROM wh_event_store AS e WHERE e.stream_id = $id)
-        OR EXISTS (SELECT FROM any_dead_letters AS d WHERE d.stream_id = $id)
+        OR EXISTS (SELECT FROM wh_dead_letters AS d WHERE d.stream_id = $id)
         OR EXISTS (SELECT FROM outbox_rows AS o WHERE o.stream_id = $id AND o.scheduled_for IS NOT NULL) AS is_stream,
     found.source_table, found.stream_id, found.message_id, found.dead_letter_id,
-    (SELECT count(*) FROM any_dead_letters AS d WHERE d.stream_id = coalesce(found.stream_id, $id)
+    (SELECT count(*) FROM wh_dead_letters AS d WHERE d.stream_id = coalesce(found.stream_id, $id)
      AND stands_for_message(d)) AS dead_letters
 FROM (SELECT) AS one
 LEFT JOIN LATERAL (
@@ -19,7 +19,7 @@ LEFT JOIN LATERAL (
     FROM perspective_rows AS p WHERE p.event_work_id = $id
     UNION ALL
     SELECT d.source_table, d.stream_id, d.source_id, d.dead_letter_id
-    FROM any_dead_letters AS d WHERE d.dead_letter_id = $id
+    FROM wh_dead_letters AS d WHERE d.dead_letter_id = $id
     UNION ALL
     SELECT 'wh_event_store', e.stream_id, e.event_id, NULL FROM wh_event_store AS e WHERE e.event_id = $id
     LIMIT 1

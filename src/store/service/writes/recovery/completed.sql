@@ -1,5 +1,5 @@
 -- Completes the envelopes of outbox dead letters, so that the service's recovery restores whole messages. Those from
--- before Whizbang 0.2626 have only the body (facts §1.9). A replayed message waits only for a time that the
+-- before Whizbang 0.2624 have only the body (facts §1.9). A replayed message waits only for a time that the
 -- application had set, and not for a back-off, a park or coalescing.
 , given AS MATERIALIZED (
     SELECT r.dead_letter_id AS id, jsonb_build_object('envelope', whole.envelope) AS image

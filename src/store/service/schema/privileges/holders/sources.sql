@@ -12,7 +12,7 @@ WITH RECURSIVE relation AS (
     SELECT 'write' AS ability, r.*, '{INSERT,UPDATE,DELETE,TRUNCATE}'::text[] AS privileges
     FROM relation AS r
     WHERE r.schema = $service AND starts_with(r.name, 'wh_')
-       -- In era B, the services share the dead letters in public.
+       -- On 0.962.0, the services share the dead letters in public.
        OR r.schema = 'public' AND r.name = 'wh_dead_letters'
           AND NOT EXISTS (SELECT FROM relation AS own WHERE own.schema = $service AND own.name = r.name)
     UNION ALL

@@ -1,0 +1,97 @@
+//! Names the service's version of the library, and reports what a trial of its rules has shown.
+
+use super::finding::DoctorFinding;
+use crate::base::sentences::list_in_prose;
+use crate::domain::change::ChangeAction;
+use crate::domain::release::trial::{TrialResults, TrialRule, TrialVerdict};
+use crate::domain::release::version::ServiceVersion;
+use crate::domain::release::{CANNOT_DEAD_LETTER, Rules, UPGRADE_TO_DEAD_LETTER};
+use crate::error::Result;
+use crate::store::Store;
+use crate::store::service::schema::capabilities::Capabilities;
+use crate::store::service::schema::version;
+
+pub(super) const CHECK: &str = "era";
+const TRIAL_CHECK: &str = "trial";
+
+pub(super) async fn check(store: &mut Store, service: &str) -> Result<Vec<DoctorFinding>> {
+    let (version, capabilities) = store
+        .read_service(service, async |tx| {
+            Ok((version::fetch(tx).await?, tx.capabilities().clone()))
+        })
+        .await?;
+    let mut findings = version_findings(&version, &capabilities);
+
+    let Some(results) = store.run_trial(service).await? else {
+        let text = "the service's functions weren't tried, because this session can't write";
+        findings.push(DoctorFinding::note(TRIAL_CHECK, text));
+        return Ok(findings);
+    };
+
+    for (rule, verdict) in &results {
+        if let TrialVerdict::Disproved(problem) = verdict {
+            let text = format!("in a trial that was rolled back, {problem}");
+            let refusal = describe_refusal(*rule, capabilities.rules);
+            let remedies = capabilities.needs_trial(&version).then_some(refusal);
+            findings.push(DoctorFinding::problem(TRIAL_CHECK, text).with_remedies(remedies));
+        }
+    }
+    findings.extend(confirmed_finding(&results));
+    Ok(findings)
+}
+
+fn version_findings(version: &ServiceVersion, capabilities: &Capabilities) -> Vec<DoctorFinding> {
+    let mut text = version.describe();
+    if capabilities.dead_letters_in_public {
+        text += ". Its dead letters are in the schema public";
+    }
+    let mut findings = vec![if version.has_assumed_rules() {
+        DoctorFinding::note(CHECK, text)
+    } else {
+        DoctorFinding::ok(CHECK, text)
+    }];
+
+    if !capabilities.rules.can_dead_letter {
+        findings.push(
+            DoctorFinding::problem("dead-lettering", CANNOT_DEAD_LETTER)
+                .with_remedy(UPGRADE_TO_DEAD_LETTER),
+        );
+    }
+    if !capabilities.unknown_objects.is_empty() {
+        let objects = capabilities.unknown_objects.join(", ");
+        let text = format!("this version of whizbang doesn't recognize {objects}");
+        findings.push(DoctorFinding::note("unknown-schema", text));
+    }
+    findings
+}
+
+fn describe_refusal(rule: TrialRule, rules: Rules) -> String {
+    let actions = ChangeAction::ALL.iter();
+    let refused = actions.filter(|action| rule.is_required_by(**action, rules));
+    let names = Vec::from_iter(refused.map(|action| action.name()));
+    format!(
+        "upgrade whizbang. Until then, it refuses {} without `--allow-unknown-schema`",
+        list_in_prose(&names)
+    )
+}
+
+/// Names only the rules that the trial has confirmed.
+fn confirmed_finding(results: &TrialResults) -> Option<DoctorFinding> {
+    let with_verdict = |wanted: TrialVerdict| {
+        let rules = results.iter().filter(|(_, verdict)| **verdict == wanted);
+        Vec::from_iter(rules.map(|(rule, _)| rule.subject()))
+    };
+    let confirmed = with_verdict(TrialVerdict::Confirmed);
+    let untried = with_verdict(TrialVerdict::NotTried);
+
+    if !confirmed.is_empty() {
+        let mut text = format!("a trial confirmed {}", list_in_prose(&confirmed));
+        if !untried.is_empty() {
+            text += &format!(". It couldn't test {}", list_in_prose(&untried));
+        }
+        return Some(DoctorFinding::ok(TRIAL_CHECK, text));
+    }
+
+    let text = format!("a trial couldn't test {}", list_in_prose(&untried));
+    (!untried.is_empty()).then(|| DoctorFinding::note(TRIAL_CHECK, text))
+}

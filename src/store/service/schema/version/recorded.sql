@@ -1,0 +1,15 @@
+-- The version of the library that the service has recorded last (facts §0).
+--
+-- A start writes no row to wh_schema_versions if no migration has changed, or if that version has run before. So the
+-- instances are asked too, although older ones have no such column.
+SELECT recorded.version
+FROM (
+    SELECT v.library_version::text AS version, v.applied_at AS at, v.id FROM schema_versions AS v
+    UNION ALL
+    SELECT instance.*
+    FROM (SELECT NULL::text AS library_version) AS absent
+    CROSS JOIN LATERAL (SELECT library_version::text, i.started_at, 0 FROM service_instances AS i) AS instance
+) AS recorded
+WHERE recorded.version IS NOT NULL
+ORDER BY recorded.at DESC, recorded.id DESC
+LIMIT 1
