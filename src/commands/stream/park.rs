@@ -14,21 +14,20 @@ use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::{self, SelectedItems, Verb};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
+use crate::domain::release::HoldRule;
 use crate::domain::status_filter::StatusFilter;
 use crate::domain::stop::Releaser;
 use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::flags::time::FutureTime;
 use crate::invocation::suggest::command;
+use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::counts;
 use crate::store::service::streams::{DiagnosisSubject, resolve};
 use crate::store::service::work_rows::parks;
-
-const WHAT_WAITS: &str = "The stream's later messages wait in the outbox, and in the inbox behind an \
-                          event that isn't stored yet. Its projections aren't paused.";
 
 #[derive(Args, Clone, Debug)]
 pub struct StreamParkArgs {
@@ -69,31 +68,31 @@ impl StreamParkArgs {
         PostponedArgs::default().apply_to(context, &mut items)?;
         let conclusion = changes::run(context, &verb, &items, &self.change, &self.bulk).await?;
 
-        if self.change.dry_run || self.bulk.plan_only {
-            context.console.note(WHAT_WAITS);
-            return Ok(conclusion);
-        }
         // The change is made, so a failure to look must not hide its result.
         let read = async |tx: &mut ReadTx<'_>| read_stream(tx, stream).await;
-        let Ok((is_parked, undecided_count)) = context.store.read(read).await else {
+        let Ok(state) = context.store.read(read).await else {
             return Ok(conclusion);
         };
+        if self.change.dry_run || self.bulk.plan_only {
+            say_what_waits(context.console, state.holds_stream);
+            return Ok(conclusion);
+        }
 
-        if undecided_count > 0 {
-            let letters = counted(undecided_count, "dead letter", "dead letters");
+        if state.undecided_count > 0 {
+            let letters = counted(state.undecided_count, "dead letter", "dead letters");
             context
                 .console
                 .warn(&format!("a park doesn't stop the stream's {letters}"));
             context.suggest(&command!("dlq hold --stream {stream}"), "hold them too");
         }
-        if is_parked {
-            context.console.note(WHAT_WAITS);
+        if state.has_parked_message {
+            say_what_waits(context.console, state.holds_stream);
         } else {
             context.console.warn(
                 "the stream isn't paused, because new messages wait only behind a parked one in the outbox or the inbox",
             );
         }
-        if is_parked || conclusion.operation_id.is_some() {
+        if state.has_parked_message || conclusion.operation_id.is_some() {
             context.suggest(&command!("stream unpark {stream}"), "let them run again");
             return Ok(conclusion);
         }
@@ -104,6 +103,19 @@ impl StreamParkArgs {
     }
 }
 
+fn say_what_waits(console: &mut Console, holds_stream: HoldRule) {
+    if holds_stream == HoldRule::AnyFutureTime {
+        console.note(
+            "The stream's later messages wait in the outbox, and in the inbox behind an event that \
+             isn't stored yet. Its projections aren't paused.",
+        );
+    } else {
+        console.warn(
+            "the stream isn't paused, because this service may send new messages past parked ones",
+        );
+    }
+}
+
 fn in_stream(stream: Uuid) -> MessageFilter {
     MessageFilter {
         stream_ids: vec![stream],
@@ -111,18 +123,25 @@ fn in_stream(stream: Uuid) -> MessageFilter {
     }
 }
 
-/// Whether the stream has a parked message, and how many of its dead letters nobody has stopped.
-async fn read_stream(tx: &mut ReadTx<'_>, stream: Uuid) -> Result<(bool, u64)> {
-    let is_parked = !parks::find_parked_streams(tx, &[stream]).await?.is_empty();
+struct StreamState {
+    holds_stream: HoldRule,
+    has_parked_message: bool,
+    /// How many of its dead letters nobody has stopped.
+    undecided_count: u64,
+}
+
+async fn read_stream(tx: &mut ReadTx<'_>, stream: Uuid) -> Result<StreamState> {
+    let has_parked_message = !parks::find_parked_streams(tx, &[stream]).await?.is_empty();
     let filter = DeadLetterFilter {
         messages: in_stream(stream),
         statuses: vec![StatusFilter::Undecided],
         ..DeadLetterFilter::default()
     };
-    Ok((
-        is_parked,
-        counts::count_statuses(tx, &filter).await?.total(),
-    ))
+    Ok(StreamState {
+        holds_stream: tx.rules().holds_stream,
+        has_parked_message,
+        undecided_count: counts::count_statuses(tx, &filter).await?.total(),
+    })
 }
 
 /// Resolves a stream id or a message id to the stream.

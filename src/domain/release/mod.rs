@@ -18,6 +18,11 @@ const RELEASES: &[Release] = &[
     Release::new(2350, Marker::Table("wh_inbox_state"), V0_2350),
     Release::new(2603, Marker::ClaimInRuns, V0_2603),
     Release::new(
+        2616,
+        Marker::Column("wh_event_store", "insert_order"),
+        V0_2616,
+    ),
+    Release::new(
         2624,
         Marker::Column("wh_outbox", "recovered_from_dead_letter_id"),
         V0_2624,
@@ -47,7 +52,8 @@ const V0_958: Rules = Rules {
     stops_stream_at_failure: false,
     sorts_by_id: true,
     orders_by_version: false,
-    limits_claims: false,
+    has_outbox_window: false,
+    has_projection_window: false,
     skips_streamless_rows: false,
     ignores_lapsed_owners: false,
     has_inbox_chain: false,
@@ -64,7 +70,7 @@ const V0_1024: Rules = Rules {
 const V0_2350: Rules = Rules {
     sweep_keeps_held: true,
     grouped_rows_block: false,
-    limits_claims: true,
+    has_projection_window: true,
     skips_streamless_rows: true,
     counts_failures: true,
     ..V0_1024
@@ -75,10 +81,15 @@ const V0_2603: Rules = Rules {
     ..V0_2350
 };
 
+const V0_2616: Rules = Rules {
+    has_outbox_window: true,
+    ..V0_2603
+};
+
 const V0_2624: Rules = Rules {
     follows_message: true,
     has_inbox_chain: true,
-    ..V0_2603
+    ..V0_2616
 };
 
 const V0_4457: Rules = Rules {
@@ -127,8 +138,10 @@ pub struct Rules {
     pub sorts_by_id: bool,
     /// Whether a projection item is late by its event's version rather than its id (facts §1.5).
     pub orders_by_version: bool,
-    /// Whether a claim examines only a window of the oldest due rows (facts §16.6).
-    limits_claims: bool,
+    /// Whether the outbox's claim examines only a window of the oldest due rows (facts §16.6).
+    has_outbox_window: bool,
+    /// The same for projections.
+    has_projection_window: bool,
     /// Whether an inbox row without a stream may never run (facts §4).
     pub skips_streamless_rows: bool,
     /// Whether a stream's owner counts only while it is live, and in the outbox and the inbox only
@@ -163,7 +176,11 @@ impl Rules {
 
     /// Whether blocked rows can fill the window of this table's claim (facts §16.6).
     pub fn has_claim_window(self, table: WorkTable) -> bool {
-        self.limits_claims && table != WorkTable::Inbox
+        match table {
+            WorkTable::Outbox => self.has_outbox_window,
+            WorkTable::Inbox => false,
+            WorkTable::Perspective => self.has_projection_window,
+        }
     }
 
     /// Whether a change may set rows of this table aside: to keep them out of the claim's window,

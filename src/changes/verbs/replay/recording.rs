@@ -44,7 +44,7 @@ impl ReplayRecording {
             Self::LeftToService
         } else if !reopens_letters
             && capabilities.unknown_objects.is_empty()
-            && !capabilities.rules.has_claim_window(WorkTable::Outbox)
+            && !capabilities.rules.has_claim_window(WorkTable::Perspective)
         {
             Self::InOneStatement
         } else {

@@ -51,7 +51,6 @@ pub(super) fn circumstances() -> ServiceCircumstances {
     ServiceCircumstances {
         now: Some(now()),
         instances: vec![instance(LIVE, true), instance(GONE, false)],
-        has_projection_partitions: true,
         ..ServiceCircumstances::default()
     }
 }
