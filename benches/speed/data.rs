@@ -5,7 +5,7 @@ use std::process::Command;
 
 use tempfile::TempDir;
 use whizbang::testing::server::{ListenMode, LocalServer, OwnedServer, ServerSpec};
-use whizbang::testing::whizbang_schema::{self, SchemaShape};
+use whizbang::testing::whizbang_schema;
 
 const SCHEMA: &str = "orders";
 
@@ -150,23 +150,22 @@ impl Bench {
             ],
         );
 
-        let shape = match era {
-            "c" => SchemaShape::C,
-            "d" => SchemaShape::D,
-            _ => SchemaShape::NEWEST,
-        };
-
-        for (file, _) in whizbang_schema::files(shape) {
-            let file = root.join(format!("migrations/whizbang/{file}.sql"));
+        for (file, _) in whizbang_schema::FILES {
+            let file = root.join("migrations/whizbang").join(file);
             self.run(name, &[("-f", file.to_str().unwrap())]);
         }
 
+        // Each of these turns the schema before it into an older one.
+        let older_releases = [
+            "src/demo/sql/release_0.4521.sql",
+            "tests/fixtures/releases/0.2624.sql",
+            "tests/fixtures/releases/0.2603.sql",
+            "tests/fixtures/releases/0.1024.sql",
+        ];
         let additions: &[&str] = match era {
-            "d" => &[
-                "migrations/whizbang/44_indexes.sql",
-                "tests/fixtures/era_0_2603.sql",
-            ],
-            "s" => &["src/demo/sql/era_s.sql"],
+            "c" => &older_releases,
+            "d" => &older_releases[..3],
+            "s" => &older_releases[..1],
             _ => &[],
         };
         for file in additions {

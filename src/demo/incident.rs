@@ -12,13 +12,12 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::operator::migrate;
 use crate::store::postgres::quoting::quote_identifier;
-use crate::store::service::schema::whizbang_schema::SchemaShape;
 
 /// The name of both the service and its schema.
 pub const SCHEMA: &str = "orders";
 
-/// Turns the newest stand-alone schema into that of Whizbang 0.4521.0, which is what people run.
-const RELEASE_SCHEMA: &str = include_str!("sql/era_s.sql");
+/// Turns the stand-alone schema into that of Whizbang 0.4521.0.
+const RELEASE_SCHEMA: &str = include_str!("sql/release_0.4521.sql");
 
 /// The scripts that create the incident. They run in order in one transaction, so `now()` is
 /// constant.
@@ -92,7 +91,7 @@ pub async fn load(database: &DemoDatabase) -> Result<()> {
 
 async fn create_contents(connection: &mut PgConnection) -> Result<()> {
     execute(connection, include_str!("sql/00_schema.sql")).await?;
-    migrate::apply_whizbang(connection, SchemaShape::NEWEST).await?;
+    migrate::apply_whizbang(connection).await?;
     execute(connection, RELEASE_SCHEMA).await?;
     migrate::apply(connection).await?;
 

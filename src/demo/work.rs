@@ -12,12 +12,11 @@ use uuid::Uuid;
 
 use super::database::DemoDatabase;
 use super::incident::SCHEMA;
-use super::worker::Worker;
+use super::worker::{Worker, WorkerVersion};
 use crate::domain::replay::waves::MARK_OFFSET;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::store::service::schema::whizbang_schema::SchemaShape;
 
 /// Words of the errors in `sql/02_errors.sql` whose cause has gone away. A dead letter's reason
 /// can't tell, because it is the same for every row that has used up its attempts.
@@ -36,9 +35,9 @@ const PASSING_ERRORS: [&str; 8] = [
 /// earlier releases.
 const READ_GENERATION: &str = "SELECT format('whizbang/%s+8c1f2e7', library_version) FROM wh_schema_versions WHERE notes = 'demo'";
 
-/// A worker of this shape sends by id, as Whizbang 0.4521.0 does. It also runs on the newer schema of
-/// earlier demos.
-const WORKER_SHAPE: SchemaShape = SchemaShape::E;
+/// This worker sends by id, as Whizbang 0.4521.0 does. It also runs on the stand-alone schema, which
+/// earlier demos have.
+const WORKER_VERSION: WorkerVersion = WorkerVersion::V0_2624;
 
 /// How many rows an instance claims at a time. It finishes its batch before it stops.
 const BATCH_SIZE: i32 = 500;
@@ -132,7 +131,7 @@ pub async fn send_waves(database: &DemoDatabase, should_stop: impl Fn() -> bool)
         .map_err(worker_error)?;
     let generation = sqlx::query_scalar(READ_GENERATION).fetch_one(&mut connection);
     let generation: String = generation.await.map_err(worker_error)?;
-    let mut worker = Worker::new(connection, instance, WORKER_SHAPE, &generation);
+    let mut worker = Worker::new(connection, instance, WORKER_VERSION, &generation);
 
     while !should_stop() {
         let round = async {
@@ -231,7 +230,7 @@ async fn connect_workers(database: &DemoDatabase) -> Result<Vec<Worker>> {
     let mut workers = Vec::new();
     for instance in instance_ids {
         let connection = connect(database).await?;
-        let mut worker = Worker::new(connection, instance, WORKER_SHAPE, &generation);
+        let mut worker = Worker::new(connection, instance, WORKER_VERSION, &generation);
         worker.lease = LEASE;
         worker.batch_size = BATCH_SIZE;
         worker.run_length = BATCH_SIZE;

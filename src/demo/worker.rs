@@ -12,17 +12,16 @@ use uuid::Uuid;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::{PolicyStep, RecoveryEndState, next_step};
 use crate::domain::tables::WorkTable;
-use crate::store::service::schema::whizbang_schema::SchemaShape;
 
 /// The number of attempts after which an instance moves a row to the dead letters (facts §3.3).
 const MAX_ATTEMPTS: i32 = 10;
 /// The batch size with which an instance starts (facts §17.2).
 const FIRST_BATCH_SIZE: i32 = 25;
 
-/// Recovers a dead letter as the service does from era E on. The database restores outbox messages
+/// Recovers a dead letter as the service does from 0.2624 on. The database restores outbox messages
 /// and projection items. For the rest, C# unwraps the message type, and derives the handler and the
 /// flags from it. Here, every type except `..Command` is an event, and a `..Signal` is ephemeral.
-const RECOVER_SINCE_ERA_E: &str = r#"
+const RECOVER_THROUGH_STORES: &str = r#"
     SELECT CASE WHEN d.source_table IN ('wh_inbox', 'broker') THEN EXISTS (
         SELECT FROM store_inbox_messages(jsonb_build_array(jsonb_build_object(
             'MessageId', d.source_id,
@@ -44,6 +43,18 @@ const RECOVER_SINCE_ERA_E: &str = r#"
          LATERAL (SELECT split_part(sent.type, ',', 1)) AS type (name)
     WHERE d.dead_letter_id = $1"#;
 
+/// The first release whose workers behave in a certain way. A later one compares as greater.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum WorkerVersion {
+    V0_962,
+    /// Inbox rows have a state row, the outbox is claimed in runs, and doorbells are queued.
+    V0_2603,
+    /// Recoveries and completions go through the service's functions.
+    V0_2624,
+    /// Outbox rows are sent in the order of their positions, as on the stand-alone schema.
+    V0_8901,
+}
+
 /// An instance's position among the live instances, ordered by id (facts §1.7).
 struct InstanceRank {
     rank: i32,
@@ -55,12 +66,12 @@ struct InstanceRank {
 pub struct Worker {
     connection: PgConnection,
     instance: Uuid,
-    shape: SchemaShape,
+    version: WorkerVersion,
     /// How long a claimed row stays leased.
     pub lease: Duration,
     /// The build of the service that is recorded in its dead letters.
     pub generation: String,
-    /// Outbox rows claimed per stream in eras D and E. The other eras claim every runnable row.
+    /// Outbox rows claimed per stream in 0.2603 and 0.2624. The others claim every runnable row.
     pub run_length: i32,
     /// The batch size in rows, or in streams for projections.
     pub batch_size: i32,
@@ -71,13 +82,13 @@ impl Worker {
     pub fn new(
         connection: PgConnection,
         instance: Uuid,
-        shape: SchemaShape,
+        version: WorkerVersion,
         generation: &str,
     ) -> Self {
         Self {
             connection,
             instance,
-            shape,
+            version,
             lease: Duration::from_secs(300),
             generation: generation.to_owned(),
             run_length: 1,
@@ -105,7 +116,7 @@ impl Worker {
         }
 
         // The service sorts the rows that it has leased again, by id unless they have positions.
-        if self.shape < SchemaShape::EPlus {
+        if self.version < WorkerVersion::V0_8901 {
             claimed.sort();
             return Ok(claimed);
         }
@@ -122,7 +133,7 @@ impl Worker {
         let InstanceRank { rank, live_count } = self.fetch_rank().await?;
         // `WHERE $6 > 0` is always true. It only lets every variant take the same parameters.
         let sql = match table {
-            WorkTable::Outbox if self.shape >= SchemaShape::D => {
+            WorkTable::Outbox if self.version >= WorkerVersion::V0_2603 => {
                 "SELECT message_id FROM claim_orphaned_outbox(p_instance_id => $1, \
                     p_instance_rank => $2,
                     p_active_instance_count => $3, \
@@ -197,7 +208,7 @@ impl Worker {
             WorkTable::Perspective => "SELECT process_perspective_event_failures($1, now())",
         };
 
-        // The keys differ between eras, and each era ignores the others.
+        // The keys differ between releases, and each ignores the others.
         let report = json!([{
             "MessageId": id, "EventWorkId": id, "CompletedStatus": 1, "Error": error,
             "FailureReason": reason, "Reason": reason,
@@ -212,10 +223,10 @@ impl Worker {
 
     /// Completes rows and returns those that this worker still held.
     ///
-    /// Outside debug mode the rows are deleted. From era E on, the dead letters that they came from
+    /// Outside debug mode the rows are deleted. From 0.2624 on, the dead letters that they came from
     /// are settled too.
     pub async fn complete(&mut self, table: WorkTable, ids: &[Uuid]) -> Result<Vec<Uuid>> {
-        let settles_dead_letters = self.shape >= SchemaShape::E;
+        let settles_dead_letters = self.version >= WorkerVersion::V0_2624;
         let sql = match table {
             WorkTable::Outbox if settles_dead_letters => {
                 "SELECT message_id, complete_outbox_published(ARRAY[message_id]) FROM (
@@ -239,7 +250,7 @@ impl Worker {
                 "DELETE FROM wh_outbox WHERE message_id = ANY ($1) AND instance_id = $2 \
                  RETURNING message_id"
             }
-            WorkTable::Inbox if self.shape >= SchemaShape::D => {
+            WorkTable::Inbox if self.version >= WorkerVersion::V0_2603 => {
                 "DELETE FROM wh_inbox i USING wh_inbox_state s
                   WHERE i.message_id = ANY ($1) AND s.message_id = i.message_id \
                     AND s.instance_id = $2
@@ -287,7 +298,7 @@ impl Worker {
     pub async fn give_up(&mut self, table: WorkTable, id: Uuid) -> Result<Option<Uuid>> {
         let sql = match table {
             WorkTable::Outbox => "SELECT attempts, error FROM wh_outbox WHERE message_id = $1",
-            WorkTable::Inbox if self.shape >= SchemaShape::D => {
+            WorkTable::Inbox if self.version >= WorkerVersion::V0_2603 => {
                 "SELECT attempts, error FROM wh_inbox_state WHERE message_id = $1"
             }
             WorkTable::Inbox => "SELECT attempts, error FROM wh_inbox WHERE message_id = $1",
@@ -323,14 +334,14 @@ impl Worker {
             WorkTable::Outbox => {
                 "SELECT message_id FROM wh_outbox WHERE message_id = ANY ($1) AND attempts > $2"
             }
-            WorkTable::Inbox if self.shape >= SchemaShape::D => {
+            WorkTable::Inbox if self.version >= WorkerVersion::V0_2603 => {
                 "SELECT message_id FROM wh_inbox_state \
                  WHERE message_id = ANY ($1) AND attempts > $2"
             }
             WorkTable::Inbox => {
                 "SELECT message_id FROM wh_inbox WHERE message_id = ANY ($1) AND attempts > $2"
             }
-            WorkTable::Perspective if self.shape >= SchemaShape::D => {
+            WorkTable::Perspective if self.version >= WorkerVersion::V0_2603 => {
                 "SELECT event_work_id FROM wh_perspective_events \
                  WHERE event_work_id = ANY ($1) AND failures > $2"
             }
@@ -398,15 +409,15 @@ impl Worker {
     }
 
     fn recovery_sql(&self) -> &'static str {
-        if self.shape >= SchemaShape::E {
-            RECOVER_SINCE_ERA_E
+        if self.version >= WorkerVersion::V0_2624 {
+            RECOVER_THROUGH_STORES
         } else {
             "SELECT recover_dead_letter($1)"
         }
     }
 
     async fn ring_doorbells(&mut self) -> Result<()> {
-        if self.shape >= SchemaShape::D {
+        if self.version >= WorkerVersion::V0_2603 {
             sqlx::query("SELECT ring_doorbells()")
                 .execute(&mut self.connection)
                 .await?;

@@ -12,7 +12,6 @@ use sha2::{Digest, Sha256};
 use sqlx::postgres::{PgConnectOptions, PgConnection};
 use sqlx::{Connection, Executor};
 use whizbang::testing::migrate;
-use whizbang::testing::whizbang_schema::{SchemaShape, files_between};
 
 use super::cluster::Cluster;
 use super::database::SCHEMA;
@@ -28,12 +27,6 @@ const REVOKE_EXECUTE: &str = r"DO $$ DECLARE name text; BEGIN
         EXECUTE format('REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA %I FROM PUBLIC', name);
     END LOOP;
 END $$";
-
-/// Makes the functions of any era write and lock what the library's do.
-const CORRECTIONS: &str = include_str!("../../migrations/whizbang/37_corrections.sql");
-
-/// Gives eras D and E the indexes of the library.
-const INDEXES: &str = include_str!("../../migrations/whizbang/44_indexes.sql");
 
 /// Builds the template of `era`, with the operator's grants, if necessary. Returns its name.
 pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era) -> String {
@@ -192,24 +185,10 @@ async fn create_era_schema(connection: &mut PgConnection, era: Era) {
         &format!("CREATE SCHEMA {SCHEMA}; SET search_path = {SCHEMA}"),
     )
     .await;
-    migrate::apply_whizbang(connection, era.shape())
-        .await
-        .unwrap();
+    migrate::apply_whizbang(connection).await.unwrap();
 
-    let era_fixture = match era {
-        Era::V0_4521 => repo_path("src/demo/sql/era_s.sql"),
-        _ => repo_path("tests/fixtures").join(format!("era_{}.sql", era.name())),
-    };
-    if era_fixture.exists() {
-        execute(connection, &format!("SET search_path = {SCHEMA}, public")).await;
-        execute_file(connection, &era_fixture).await;
-    }
-
-    if era.shape() < SchemaShape::Corrected {
-        execute(connection, CORRECTIONS).await;
-    }
-    if matches!(era, Era::V0_2603 | Era::V0_2624) {
-        execute(connection, INDEXES).await;
+    for script in era.scripts() {
+        execute_file(connection, &repo_path(script)).await;
     }
 }
 
@@ -244,23 +223,6 @@ async fn finish_schema(connection: &mut PgConnection) {
     let insert_migration = "INSERT INTO wh_schema_migrations (file_name, content_hash, version_id)
                             SELECT '001', '', max(id) FROM wh_schema_versions";
     execute(connection, insert_migration).await;
-}
-
-/// The SQL that a deploy runs to upgrade a service between two shapes.
-pub fn upgrade_sql(from: SchemaShape, to: SchemaShape) -> String {
-    let corrections = (to < SchemaShape::Corrected).then_some(CORRECTIONS);
-    // Era D already has some of the indexes that later files create.
-    let is_indexed = from == SchemaShape::D;
-    let files = files_between(Some(from), to)
-        .map(|(_, text)| text)
-        .filter(|&text| !(is_indexed && text == INDEXES));
-
-    is_indexed
-        .then_some("DROP INDEX wh_dead_letters_stack_idx;")
-        .into_iter()
-        .chain(files)
-        .chain(corrections)
-        .collect()
 }
 
 fn restore(cluster: &Cluster, url: &str, release: Release) {
@@ -308,8 +270,11 @@ fn run_dump(cluster: &Cluster, url: &str, script: &str) -> bool {
 pub fn source_files() -> Vec<PathBuf> {
     [
         "migrations/whizbang",
+        "migrations/whizbang/functions",
         "migrations/operator",
+        "src/demo/sql",
         "tests/fixtures",
+        "tests/fixtures/releases",
     ]
     .into_iter()
     .flat_map(|name| sql_files(&repo_path(name)))

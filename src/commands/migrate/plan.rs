@@ -8,8 +8,7 @@ use crate::store::operator::migrate;
 
 #[derive(Args, Clone, Debug)]
 pub struct MigratePlanArgs {
-    /// Include a Whizbang schema for a database without a service. Upgrading an older schema keeps
-    /// its data
+    /// Include a Whizbang schema for a database without a service
     #[arg(long)]
     stand_alone: bool,
 }

@@ -19,8 +19,8 @@ use crate::store::{OperationResult, Store};
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("break_glass", |arg| arg.hide(true)))]
 pub struct MigrateRunArgs {
-    /// Also create a Whizbang schema (--schema, default public) in a database without a service. A
-    /// schema from an earlier version is upgraded without data loss
+    /// Also create a Whizbang schema (--schema, default public) in a database without a service. One
+    /// that whizbang has created before stays as it is
     #[arg(long)]
     stand_alone: bool,
     #[command(flatten)]

@@ -1,7 +1,6 @@
 //! `migrate grants` prints all the grants that a reader's and an operator's commands need.
 
 use uuid::Uuid;
-use whizbang::testing::whizbang_schema::SchemaShape;
 
 use crate::migrate::{migrate, psql};
 use crate::saga::repair::with_job_keys;
@@ -14,7 +13,7 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::support::template;
+use crate::support::upgrade::upgrade_sql;
 
 /// Every read command that needs privileges. ID stands for a message whose stream has the same id.
 const READS: &[&[&str]] = &[
@@ -246,9 +245,7 @@ async fn an_operator_can_do_everything_to_work_rows(db: TestDatabase) {
 async fn a_role_is_told_what_a_newer_service_needs(db: TestDatabase) {
     let (role, url) = create_granted_role(&db, &[]).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
-    let deploy = template::upgrade_sql(SchemaShape::D, SchemaShape::NEWEST);
-    db.execute(&format!("SET search_path = {SCHEMA}; {deploy}"))
-        .await;
+    db.execute(&upgrade_sql(&db, Era::StandAlone).await).await;
 
     let before = db.checksum_wh_tables().await;
     let args = ["replay", "--assume-own", "--allow-out-of-order", &letter];

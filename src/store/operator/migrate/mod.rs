@@ -1,4 +1,4 @@
-//! Reads and applies the migrations of our own schema and of the stand-alone Whizbang schema.
+//! Reads and applies the migrations of our own schema, and creates the stand-alone Whizbang schema.
 //!
 //! A run is one transaction: the lock, the schemas, every migration, the bookkeeping and the audit
 //! record.
@@ -32,7 +32,7 @@ use crate::store::postgres::silence::Channel;
 use crate::store::postgres::statement::{statement, unrewritten_query};
 use crate::store::postgres::waits::ServerWait;
 use crate::store::service::read::PROBE;
-use crate::store::service::schema::whizbang_schema::{self, SchemaShape};
+use crate::store::service::schema::whizbang_schema;
 
 pub use plan::render_script;
 pub use stand_alone::{StandAlonePlan, StandAloneTask, plan_stand_alone};
@@ -270,17 +270,9 @@ pub async fn apply(connection: &mut PgConnection) -> Result<()> {
         .map_err(|error| convert_error(error_context, error))
 }
 
-/// Creates the stand-alone Whizbang schema up to `shape` in the first schema of the search path.
-pub async fn apply_whizbang(connection: &mut PgConnection, shape: SchemaShape) -> Result<()> {
-    apply_files(connection, None, shape).await
-}
-
-async fn apply_files(
-    connection: &mut PgConnection,
-    from: Option<SchemaShape>,
-    to: SchemaShape,
-) -> Result<()> {
-    for (name, sql) in whizbang_schema::files_between(from, to) {
+/// Creates the stand-alone Whizbang schema in the first schema of the search path.
+pub async fn apply_whizbang(connection: &mut PgConnection) -> Result<()> {
+    for &(name, sql) in whizbang_schema::FILES {
         sqlx::raw_sql(sql)
             .execute(&mut *connection)
             .await
@@ -317,13 +309,8 @@ async fn migrate_operator_schema(connection: &mut PgConnection, schema_exists: b
         .map_err(migration_failure)
 }
 
-/// Creates a Whizbang schema of the newest shape, or upgrades one from `from`, inside the caller's
-/// transaction.
-async fn migrate_whizbang(
-    connection: &mut PgConnection,
-    schema: &str,
-    from: Option<SchemaShape>,
-) -> Result<()> {
+/// Creates the stand-alone Whizbang schema inside the caller's transaction.
+async fn create_whizbang(connection: &mut PgConnection, schema: &str) -> Result<()> {
     let error_context = format!("create schema {schema}");
     unrewritten_query(CHOOSE_SERVICE)
         .bind(schema.to_owned())
@@ -331,12 +318,12 @@ async fn migrate_whizbang(
         .await
         .map_err(|error| convert_error(&error_context, error))?;
 
-    if from.is_none() && schema != "public" {
+    if schema != "public" {
         execute_raw(connection, &error_context, CREATE_SERVICE).await?;
     }
 
     execute_raw(connection, &error_context, ENTER_SERVICE).await?;
-    apply_files(connection, from, SchemaShape::NEWEST).await
+    apply_whizbang(connection).await
 }
 
 fn migration_failure(error: MigrateError) -> Error {
@@ -352,7 +339,7 @@ fn migration_failure(error: MigrateError) -> Error {
 }
 
 impl Store {
-    /// Atomically applies and records our pending migrations and, if `with_service`, those of a
+    /// Atomically applies and records our pending migrations and, if `with_service`, creates a
     /// stand-alone Whizbang schema. Returns one outcome per pending migration, after that of the
     /// stand-alone schema if there is one.
     ///
@@ -498,7 +485,7 @@ async fn record_migration(
     operations::append_audit(&mut tx).await
 }
 
-/// Migrates the stand-alone schema and then ours. If the first is refused, neither changes.
+/// Creates the stand-alone schema and then migrates ours. If the first is refused, neither changes.
 async fn apply_pending(
     connection: &mut PgConnection,
     status: &MigrationStatus,
@@ -506,12 +493,8 @@ async fn apply_pending(
 ) -> Result<Vec<ItemOutcome>> {
     let mut outcomes = Vec::new();
     if let Some(plan) = stand_alone {
-        match plan.task {
-            StandAloneTask::Create => migrate_whizbang(connection, &plan.schema, None).await?,
-            StandAloneTask::Upgrade(from) => {
-                migrate_whizbang(connection, &plan.schema, Some(from)).await?;
-            }
-            StandAloneTask::UpToDate | StandAloneTask::Refuse { .. } => {}
+        if matches!(plan.task, StandAloneTask::Create) {
+            create_whizbang(connection, &plan.schema).await?;
         }
         let is_done = true;
         outcomes.extend(plan.outcome(is_done));

@@ -7,18 +7,7 @@ use sqlx::migrate::Migration as SqlxMigration;
 use super::{MigrationState, MigrationStatus, StandAlonePlan, StandAloneTask, operator_migrator};
 use crate::error::{Error, Result};
 use crate::store::postgres::quoting::quote_identifier;
-use crate::store::service::schema::whizbang_schema::{self, SchemaShape};
-
-/// Stops the script if an instance is alive. The service may have started since the script was
-/// printed.
-const ABORT_IF_SERVICE_RUNS: &str = "DO $$
-BEGIN
-    IF EXISTS (SELECT FROM wh_service_instances \
-        WHERE last_heartbeat_at > now() - interval '10 minutes') THEN
-        RAISE EXCEPTION 'an instance of a service uses this schema: stop it first';
-    END IF;
-END $$;
-";
+use crate::store::service::schema::whizbang_schema;
 
 /// Builds a script equivalent to `migrate run`. It includes the bookkeeping, so that a later run
 /// finds nothing to do.
@@ -58,35 +47,25 @@ pub fn render_script(
     Ok(text)
 }
 
-/// Renders the statements that create or upgrade the stand-alone schema, if it is not up to date.
+/// Renders the statements that create the stand-alone schema, unless it exists.
 fn service_section(plan: &StandAlonePlan) -> Result<String> {
-    let schema = quote_identifier(&plan.schema);
-    let (from, mut text) = match &plan.task {
-        StandAloneTask::UpToDate => return Ok(String::new()),
-        StandAloneTask::Refuse { why, .. } => {
+    match &plan.task {
+        StandAloneTask::Create => {}
+        StandAloneTask::Keep => return Ok(String::new()),
+        StandAloneTask::Refuse { why } => {
             return Err(Error::conflict(why.clone()).hint(
                 "remove --stand-alone; a live service only needs the whizbang_operator schema",
             ));
         }
-        StandAloneTask::Create => (
-            None,
-            format!(
-                "\n-- An empty Whizbang schema.\n\
-                 CREATE SCHEMA IF NOT EXISTS {schema};\n\
-                 SET LOCAL search_path = {schema}, pg_temp;\n"
-            ),
-        ),
-        StandAloneTask::Upgrade(from) => (
-            Some(*from),
-            format!(
-                "\n-- Upgrade an older Whizbang schema, keeping its data.\n\
-                 SET LOCAL search_path = {schema}, pg_temp;\n\
-                 {ABORT_IF_SERVICE_RUNS}"
-            ),
-        ),
-    };
+    }
 
-    for (name, sql) in whizbang_schema::files_between(from, SchemaShape::NEWEST) {
+    let schema = quote_identifier(&plan.schema);
+    let mut text = format!(
+        "\n-- An empty Whizbang schema.\n\
+         CREATE SCHEMA IF NOT EXISTS {schema};\n\
+         SET LOCAL search_path = {schema}, pg_temp;\n"
+    );
+    for (name, sql) in whizbang_schema::FILES {
         let _ = write!(text, "\n-- {name}\n\n{}\n", sql.trim_end());
     }
     Ok(text)

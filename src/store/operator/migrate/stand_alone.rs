@@ -1,15 +1,10 @@
-//! Plans `--stand-alone`, which creates an empty Whizbang schema, or upgrades one that an earlier
-//! version of this program created.
+//! Plans `--stand-alone`, which creates an empty Whizbang schema.
 
 use super::MigrationStatus;
 use crate::domain::change::{ItemOutcome, ItemResult};
-use crate::domain::objection::Warning;
 use crate::error::Result;
-use crate::invocation::suggest::command;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::health::instances;
-use crate::store::service::schema::whizbang_schema::SchemaShape;
 
 queries! {
     VERSION_MARK = ["SELECT stand_alone_mark() AS mark"],
@@ -27,16 +22,11 @@ pub struct StandAlonePlan {
 pub enum StandAloneTask {
     /// The database has no Whizbang tables yet.
     Create,
-    /// An earlier version of this program created the schema. It is upgraded and keeps its data.
-    Upgrade(SchemaShape),
-    /// The schema is up to date.
-    UpToDate,
-    /// The schema cannot be created or upgraded in this database.
-    Refuse {
-        /// Stable name of the reason.
-        code: &'static str,
-        why: String,
-    },
+    /// Some version of this program created the schema. It stays as it is, and is read as a service
+    /// of its time.
+    Keep,
+    /// The schema cannot be created in this database.
+    Refuse { why: String },
 }
 
 /// Plans the migration of `requested_schema`, which defaults to the existing one, or else `public`.
@@ -54,57 +44,32 @@ pub async fn plan_stand_alone(
 
     let task = if status.whizbang_tables.is_empty() {
         StandAloneTask::Create
-    } else if schema != existing_schema {
-        refuse_foreign_tables(&status.whizbang_tables)
+    } else if schema == existing_schema && is_stand_alone(tx).await? {
+        StandAloneTask::Keep
     } else {
-        task_for_existing(tx, status).await?
+        refuse_foreign_tables(&status.whizbang_tables)
     };
 
     Ok(StandAlonePlan { schema, task })
 }
 
-/// Decides what to do with a schema that already has Whizbang tables.
-async fn task_for_existing(
-    tx: &mut ReadTx<'_>,
-    status: &MigrationStatus,
-) -> Result<StandAloneTask> {
+/// Whether this program created the service's schema, and no service has migrated it since.
+async fn is_stand_alone(tx: &mut ReadTx<'_>) -> Result<bool> {
     let has_bookkeeping = ["wh_schema_versions", "wh_schema_migrations"]
         .iter()
         .all(|table| tx.capabilities().has_table(table));
-    let (mark,): (Option<String>,) = if has_bookkeeping {
-        let query = statement(VERSION_MARK);
-        tx.fetch_one("check who created the schema", query).await?
-    } else {
-        (None,)
-    };
-    let Some(mark) = mark else {
-        return Ok(refuse_foreign_tables(&status.whizbang_tables));
-    };
+    if !has_bookkeeping {
+        return Ok(false);
+    }
 
-    let refuse = |code, why: &str| StandAloneTask::Refuse {
-        code,
-        why: why.to_owned(),
-    };
-
-    Ok(match SchemaShape::from_marker(&mark) {
-        None => refuse(
-            "newer-schema",
-            "this schema was created by a newer version of whizbang; upgrade whizbang",
-        ),
-        Some(SchemaShape::NEWEST) => StandAloneTask::UpToDate,
-        Some(_) if !instances::fetch_live_ids(tx).await?.is_empty() => refuse(
-            "instances-alive",
-            "service instances are running in this schema; stop them first, because the functions \
-             they call will change",
-        ),
-        Some(shape) => StandAloneTask::Upgrade(shape),
-    })
+    let query = statement(VERSION_MARK);
+    let (mark,): (Option<String>,) = tx.fetch_one("check who created the schema", query).await?;
+    Ok(mark.is_some())
 }
 
 fn refuse_foreign_tables(tables: &[String]) -> StandAloneTask {
     let example = tables.first().map(String::as_str).unwrap_or_default();
     StandAloneTask::Refuse {
-        code: "whizbang-tables-exist",
         why: format!(
             "this database has wh_* tables that whizbang did not create in this schema, such as \
              {example}, so use an empty database"
@@ -117,55 +82,21 @@ impl StandAlonePlan {
         matches!(self.task, StandAloneTask::Refuse { .. })
     }
 
-    /// Lists the steps that the operator still has to take after an upgrade.
-    fn warnings(&self) -> Vec<Warning> {
-        match self.task {
-            StandAloneTask::Upgrade(_) => {
-                vec![Warning::general(format!(
-                    "Other roles need privileges on the new objects. Run {} for each.",
-                    command!("migrate grants --role NAME")
-                ))]
-            }
-            _ => Vec::new(),
-        }
-    }
-
     /// Builds the report item, as planned or as done. Returns `None` if there is nothing to do.
     pub fn outcome(&self, is_done: bool) -> Option<ItemOutcome> {
-        let (result, tense) = if is_done {
-            (ItemResult::Done, "")
-        } else {
-            (ItemResult::Pending, "would be ")
-        };
-        let (result, code, message) = match &self.task {
-            StandAloneTask::UpToDate => return None,
-            StandAloneTask::Refuse { code, why } => {
-                (ItemResult::Skipped, Some((*code).to_owned()), why.clone())
-            }
-            StandAloneTask::Create => (result, None, format!("{tense}created")),
-            StandAloneTask::Upgrade(from) => {
-                let upgrade = describe_upgrade(*from);
-                (
-                    result,
-                    None,
-                    format!("{tense}upgraded {upgrade}, keeping its data"),
-                )
-            }
-        };
-
         let name = format!("whizbang schema {}", self.schema);
-        Some(ItemOutcome {
-            code,
-            warnings: self.warnings(),
-            ..ItemOutcome::new(name, result, message)
+        Some(match &self.task {
+            StandAloneTask::Keep => return None,
+            StandAloneTask::Create if is_done => {
+                ItemOutcome::new(name, ItemResult::Done, "created")
+            }
+            StandAloneTask::Create => {
+                ItemOutcome::new(name, ItemResult::Pending, "would be created")
+            }
+            StandAloneTask::Refuse { why } => ItemOutcome {
+                code: Some("whizbang-tables-exist".to_owned()),
+                ..ItemOutcome::new(name, ItemResult::Skipped, why.clone())
+            },
         })
     }
-}
-
-fn describe_upgrade(from: SchemaShape) -> String {
-    format!(
-        "from the {} layout to the {} layout",
-        from.month(),
-        SchemaShape::NEWEST.month()
-    )
 }

@@ -10,19 +10,19 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::operator;
-use crate::support::template::upgrade_sql;
+use crate::support::upgrade::upgrade_sql;
 
 /// The script that upgrades the service, and gives the operator the grants for the new era.
-async fn deploy_script(from: Era, to: Era) -> String {
+async fn deploy_script(db: &TestDatabase, to: Era) -> String {
     let upgraded = TestDatabase::new(to).await;
     let grants = operator::print_grants(upgraded.cluster(), upgraded.name(), "")
         .expect_status(0)
         .stdout;
-    let upgrade = upgrade_sql(from.shape(), to.shape());
+    let upgrade = upgrade_sql(db, to).await;
 
     // If the deploy deadlocks with a chunk, the chunk is the one that gives way.
     let patience = "SET lock_timeout = '60s'; SET deadlock_timeout = '60s'";
-    format!("{patience}; SET search_path = orders_svc, public; {upgrade}{grants}")
+    format!("{patience}; {upgrade}{grants}")
 }
 
 async fn assert_bodies_match_dead_letters(db: &TestDatabase) {
@@ -41,7 +41,7 @@ async fn assert_bodies_match_dead_letters(db: &TestDatabase) {
 
 #[suite::test(era(V0_1024))]
 async fn the_next_era_arrives_in_the_middle_of_a_replay(db: TestDatabase) {
-    let deploy = deploy_script(Era::V0_1024, Era::V0_2603).await;
+    let deploy = deploy_script(&db, Era::V0_2603).await;
     insert_dead_letters(&db, 50).await;
 
     for _ in 0..30 {
@@ -77,7 +77,7 @@ async fn the_next_era_arrives_in_the_middle_of_a_replay(db: TestDatabase) {
 
 #[suite::test(era(V0_2603))]
 async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay(db: TestDatabase) {
-    let deploy = deploy_script(Era::V0_2603, Era::StandAlone).await;
+    let deploy = deploy_script(&db, Era::StandAlone).await;
     insert_dead_letters(&db, 50).await;
 
     let operation = plan_replay(&db);
