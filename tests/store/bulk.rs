@@ -11,7 +11,10 @@ use whizbang::testing::server::{ListenMode, LocalServer, ServerSpec};
 use crate::approvals::open_store;
 use crate::support::database::TestDatabase;
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone, V0_8901)
+)]
 async fn a_digest_covers_the_whole_item(db: TestDatabase) {
     db.execute(
         r#"INSERT INTO whizbang_operator.operations

@@ -17,7 +17,7 @@ use crate::support::worker::{RowOutcome, Worker};
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn rows_are_inserted_and_databases_are_isolated(db: TestDatabase) {
     for table in WorkTable::ALL {
@@ -45,7 +45,7 @@ async fn rows_are_inserted_and_databases_are_isolated(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn every_kind_of_row_can_be_inserted(db: TestDatabase) {
     let mut connection = db.connect().await;
@@ -86,7 +86,7 @@ async fn every_kind_of_row_can_be_inserted(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn a_change_shows_in_the_checksums(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
@@ -109,7 +109,7 @@ async fn a_change_shows_in_the_checksums(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
@@ -117,7 +117,7 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
         let good = db.insert(table.row()).await;
         let bad = db.insert(table.row()).await;
         if table == WorkTable::Perspective {
-            // From era E on, a projection row is recovered only if its event is stored.
+            // From 0.2624 on, a projection row is recovered only if its event is stored.
             let event = "SELECT event_id FROM wh_perspective_events ORDER BY event_id DESC LIMIT 1";
             db.insert(Row::stored_event(Uuid::now_v7(), 1).id(db.scalar(event).await))
                 .await;
@@ -141,7 +141,7 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new());
         assert!(!worker.complete(table, bad).await);
 
-        // From era E on, a recovered outbox message keeps its schedule. Simulate that this time has
+        // From 0.2624 on, a recovered outbox message keeps its schedule. Simulate that this time has
         // passed.
         db.execute("UPDATE wh_outbox SET scheduled_for = now()")
             .await;
@@ -174,7 +174,7 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn a_vanished_worker_keeps_its_leases(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;

@@ -97,7 +97,10 @@ async fn explain(db: &TestDatabase, sql: &str, values: Values) -> String {
     lines.join("\n")
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone, V0_8901)
+)]
 async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: TestDatabase) {
     insert_work_rows(&db).await;
     let inbox_index = if db.era() >= Era::V0_2603 {
@@ -151,7 +154,10 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
     }
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone, V0_8901)
+)]
 async fn the_events_of_projection_items_are_only_read_if_a_filter_needs_them(db: TestDatabase) {
     let plan = explain_query(&db, find_query("verdict_filter::WORK_ROWS"), values![]).await;
     assert!(
@@ -160,7 +166,10 @@ async fn the_events_of_projection_items_are_only_read_if_a_filter_needs_them(db:
     );
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone, V0_8901)
+)]
 async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
     insert_work_rows(&db).await;
 
@@ -206,7 +215,10 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone, V0_8901)
+)]
 async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase) {
     let schema_name = db.era().dead_letter_schema();
     db.execute(&format!(
@@ -234,7 +246,10 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
     }
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone, V0_8901)
+)]
 async fn failed_rows_are_counted_by_the_index_on_their_status(db: TestDatabase) {
     insert_work_rows(&db).await;
     let values = values!["group_by" => "reason"];
@@ -243,7 +258,10 @@ async fn failed_rows_are_counted_by_the_index_on_their_status(db: TestDatabase) 
     assert!(plan.contains("idx_outbox_status_created_at"), "{plan}");
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone, V0_8901)
+)]
 async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
     insert_work_rows(&db).await;
     db.execute(
@@ -270,7 +288,10 @@ async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
     );
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone, V0_8901)
+)]
 async fn the_oldest_message_is_found_without_reading_every_lease(db: TestDatabase) {
     insert_work_rows(&db).await;
     db.execute(
@@ -297,11 +318,6 @@ async fn fill_for_an_operation(db: &TestDatabase) {
     insert_work_rows(db).await;
 
     let schema_name = db.era().dead_letter_schema();
-    let (bodies, empty) = if db.era() == Era::V0_962 {
-        (", event_data, metadata", ", '{}', '{}'")
-    } else {
-        ("", "")
-    };
     db.execute(&format!(
         "INSERT INTO {schema_name}.wh_dead_letters (dead_letter_id, source_table, source_id,
            stream_id, message_type, envelope, failure_reason, error_text,
@@ -311,8 +327,8 @@ async fn fill_for_an_operation(db: &TestDatabase) {
              FROM generate_series(1, 20000);
          ANALYZE {schema_name}.wh_dead_letters;
          INSERT INTO wh_event_store (event_id, stream_id, aggregate_id, aggregate_type, event_type,
-           version{bodies})
-             SELECT gen_random_uuid(), gen_random_uuid(), gen_random_uuid(), 'A', 'T', 1{empty}
+           version)
+             SELECT gen_random_uuid(), gen_random_uuid(), gen_random_uuid(), 'A', 'T', 1
                FROM generate_series(1, 20000);
          ANALYZE wh_event_store;
          INSERT INTO whizbang_operator.operations (operation_id, action, service, actor, os_user,
@@ -421,7 +437,10 @@ async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, Va
 
 /// A chunk's queries must cost the same however much is stored or already done, even with stale
 /// statistics.
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone, V0_8901)
+)]
 async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
     fill_for_an_operation(&db).await;
     let operation: Uuid = db
@@ -457,7 +476,10 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
 
 /// Reading all items of another operation for each message takes quadratic time. The planner likes
 /// to do that while it still takes the audit log for empty.
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone, V0_8901)
+)]
 async fn outcomes_look_up_the_other_changes_of_each_message(db: TestDatabase) {
     db.execute("ANALYZE whizbang_operator.operations, whizbang_operator.all_items")
         .await;

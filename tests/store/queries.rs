@@ -91,7 +91,7 @@ pub async fn probe_capabilities(db: &TestDatabase) -> Capabilities {
 
 /// The search path with which whizbang sends its statements.
 pub fn search_path_of(db: &TestDatabase) -> String {
-    if db.era() == Era::V0_962 {
+    if db.era() <= Era::V0_962 {
         format!("pg_catalog, {SCHEMA}, public")
     } else {
         format!("pg_catalog, {SCHEMA}")
@@ -252,7 +252,7 @@ fn no_statement_deletes_from_a_shape() {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn a_second_session_waits_for_a_locked_row(db: TestDatabase) {
     let available = list_objects(&db).await;

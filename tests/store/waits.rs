@@ -72,7 +72,7 @@ async fn insert_generated_rows(db: &TestDatabase) -> Vec<Uuid> {
     parked
 }
 
-#[suite::test(quick, each_era(V0_1024, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_1024, V0_4521, StandAlone, V0_8901))]
 async fn sql_and_rust_agree_on_generated_rows(db: TestDatabase) {
     let parked = insert_generated_rows(&db).await;
     let unpark =

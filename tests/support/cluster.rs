@@ -26,7 +26,7 @@ pub struct Cluster {
     lock: PathBuf,
     heartbeat: PathBuf,
     server_kind: ServerKind,
-    templates: [OnceLock<String>; Era::StandAlone as usize + 1],
+    templates: [OnceLock<String>; Era::ALL.len()],
 }
 
 enum ServerKind {

@@ -63,7 +63,7 @@ pub async fn sweep(db: &TestDatabase, generation: &str) {
     db.execute(&sweep).await;
 }
 
-/// Starts a new generation. From era D on its canaries pass, which releases the dead letters that
+/// Starts a new generation. From 0.2603 on its canaries pass, which releases the dead letters that
 /// the service holds.
 pub async fn deploy(db: &TestDatabase, generation: &str) {
     sweep(db, generation).await;
@@ -77,7 +77,7 @@ pub async fn deploy(db: &TestDatabase, generation: &str) {
     }
 }
 
-/// Deletes finished rows, and the dead letters that were recovered more than a week ago. From era S
+/// Deletes finished rows, and the dead letters that were recovered more than a week ago. From 0.4521
 /// on, the C# code first dead-letters the inbox rows that have no attempts left (facts §6.35).
 pub async fn run_maintenance(db: &TestDatabase) {
     if db.era() >= Era::V0_4521 {

@@ -1,7 +1,7 @@
 //! The service's inbox chain, which stores received events before they run (facts §4).
 //!
 //! The library calls it from `claim_work`, which the tests don't use, so the simulated worker does.
-//! Eras S and E+ have the function. For the older eras, this module does its work.
+//! From 0.4521 on, the test databases have the function. Before that, this module does its work.
 
 use chrono::{DateTime, Utc};
 use sqlx::PgConnection;
@@ -101,7 +101,7 @@ async fn call_function(
     states.into_iter().filter_map(outcome).collect()
 }
 
-/// Fetches all unstored events by id, which is the order in which they are stored before era E+.
+/// Fetches all unstored events by id, which is the order in which they are stored up to 0.4521.
 async fn fetch_unstored_events(connection: &mut PgConnection, era: Era) -> Vec<UnstoredEvent> {
     let sql = format!(
         "SELECT i.message_id, i.stream_id, i.received_at, i.source_service_id AS origin,
@@ -131,8 +131,8 @@ async fn return_attempt(connection: &mut PgConnection, event: &UnstoredEvent) ->
 }
 
 async fn store(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -> ChainOutcome {
-    // Era B keeps bodies in the event store itself.
-    let (body_columns, body) = if era == Era::V0_962 {
+    // The alphas keep bodies in the event store itself.
+    let (body_columns, body) = if era == Era::V0_502 {
         (", event_data, metadata", ", '{}', '{}'")
     } else {
         ("", "")

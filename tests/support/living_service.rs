@@ -2,7 +2,7 @@
 //!
 //! A [`Worker`] does what a test tells it to. Here a test only sets the conditions and lets time
 //! pass. The workers call `claim_work` and the fetch functions: those of a real schema, or else the
-//! stand-ins in `tests/fixtures/worker_functions.sql`.
+//! stand-ins in `tests/fixtures/worker_functions.sql`. Era 0.8901 has its own fetches of messages.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -38,7 +38,7 @@ const OUTBOX_RUN_LENGTH: i32 = 100;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Broker {
     Up,
-    /// The connection is closed. From era E on, the workers notice that and don't try to publish.
+    /// The connection is closed. From 0.2624 on, the workers notice that and don't try to publish.
     Down,
     /// Every attempt to publish fails.
     Failing,
@@ -198,7 +198,13 @@ impl<'d> LivingService<'d> {
         if streams.is_empty() {
             return Vec::new();
         }
-        let sql = format!("SELECT {columns} FROM {}.{call}", self.functions);
+        let is_in_service = self.db.era() >= Era::V0_8901 && call.starts_with("fetch_");
+        let schema = if is_in_service {
+            SCHEMA
+        } else {
+            self.functions
+        };
+        let sql = format!("SELECT {columns} FROM {schema}.{call}");
         let fetch = sqlx::query_as(AssertSqlSafe(sql))
             .bind(streams)
             .bind(worker.instance());
@@ -207,14 +213,15 @@ impl<'d> LivingService<'d> {
 
     /// Does what the outbox's worker does (facts §18.1, §18.2).
     async fn publish(&mut self, worker: &mut Worker, streams: &[Uuid]) -> usize {
-        let call = if self.db.era() == Era::StandAlone {
+        let call = if self.db.era() >= Era::StandAlone {
             "fetch_outbox_batch_in_stream_order($1, $2)"
         } else {
             "fetch_outbox_batch($1, $2) ORDER BY stream_id, message_id"
         };
         let fetched: Vec<FetchedMessage> = self.fetch(worker, "*", call, streams).await;
 
-        if self.broker == Broker::Down && self.db.era() >= Era::V0_2624 {
+        let sees_broker_down = self.broker == Broker::Down && self.db.era() >= Era::V0_2624;
+        if sees_broker_down || self.is_read_only().await {
             let renew = sqlx::query(
                 "UPDATE wh_outbox SET lease_expiry = now() + interval '5 minutes'
                  WHERE message_id = ANY ($1)",
@@ -228,6 +235,12 @@ impl<'d> LivingService<'d> {
             self.publish_stream(worker, batch).await;
         }
         fetched.len()
+    }
+
+    /// Whether the operating mode holds the outbox. That looks like a broker that is down.
+    async fn is_read_only(&self) -> bool {
+        let is_requested = "SELECT EXISTS (SELECT FROM wh_operating_state WHERE mode = 'ReadOnly')";
+        self.db.era() >= Era::V0_8901 && self.db.scalar(is_requested).await
     }
 
     async fn publish_stream(&mut self, worker: &mut Worker, batch: &[FetchedMessage]) {
@@ -256,7 +269,7 @@ impl<'d> LivingService<'d> {
         }
         self.finish(worker, tables::WorkTable::Outbox, sent).await;
 
-        // From era D on, the first failure returns the rest of the stream.
+        // From 0.2603 on, the first failure returns the rest of the stream.
         if self.db.era() >= Era::V0_2603 {
             failures.truncate(1);
         }
@@ -267,7 +280,11 @@ impl<'d> LivingService<'d> {
 
     /// Completes inbox rows. The worker does so even if an ordinary receptor throws (facts §18.3).
     async fn dispatch(&mut self, worker: &mut Worker, streams: &[Uuid]) -> usize {
-        let call = "fetch_inbox_batch($1, $2)";
+        let call = if self.db.era() >= Era::V0_8901 {
+            "fetch_inbox_batch_stored($1, $2)"
+        } else {
+            "fetch_inbox_batch($1, $2)"
+        };
         let fetched: Vec<(Uuid,)> = self.fetch(worker, "message_id", call, streams).await;
         let ids = fetched.into_iter().map(|(id,)| id).collect();
         self.finish(worker, tables::WorkTable::Inbox, ids).await
@@ -333,8 +350,8 @@ fn stand_ins(era: Era) -> String {
         "true"
     };
 
-    // Before era E+, the workers sort by message id alone.
-    let (outbox_position, inbox_position, event_version) = if era == Era::StandAlone {
+    // Up to 0.4521, the workers sort by message id alone.
+    let (outbox_position, inbox_position, event_version) = if era >= Era::StandAlone {
         ("emission_position", "i.arrival_position", "e.version")
     } else {
         ("message_id", "r.message_id", "NULL::integer")

@@ -77,10 +77,10 @@ pub struct Message {
 impl Message {
     /// Creates a message that is emitted after all that were created before.
     ///
-    /// On the newest era, the ids of a stream descend, so that a test fails if anything relies on
-    /// them. Earlier workers send by id, so there they ascend.
+    /// From the stand-alone era on, the ids of a stream descend, so that a test fails if anything
+    /// relies on them. Earlier workers send by id, so there they ascend.
     pub fn new(kind: MessageKind, stream: Uuid, number: i32) -> Self {
-        let id = if TestRun::current().era == Some(Era::StandAlone) {
+        let id = if TestRun::current().era >= Some(Era::StandAlone) {
             descending_id(stream, number)
         } else {
             Uuid::now_v7()
@@ -229,7 +229,7 @@ impl Message {
 
     /// Imports the message as if from a broker's dead-letter queue. Returns the dead letter's id.
     pub async fn import(&self, db: &TestDatabase, options: BrokerImport) -> Uuid {
-        assert!(db.era() >= Era::V0_1024, "era B imports nothing");
+        assert!(db.era() >= Era::V0_1024, "0.962 imports nothing");
 
         let name = self.kind.type_name();
         let message_type = if options.has_envelope_type {

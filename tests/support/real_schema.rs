@@ -1,7 +1,7 @@
 //! Runs the suite on the schema of a real service, instead of the one in `migrations/whizbang`.
 //!
-//! If `WHIZBANG_TEST_SCHEMA` names the output of `pg_dump --schema-only`, its era, S or E+, is
-//! built from that file, and the tests of other eras are skipped.
+//! If `WHIZBANG_TEST_SCHEMA` names the output of `pg_dump --schema-only`, its era is built from that
+//! file, and the tests of other eras are skipped.
 
 use std::fmt::Display;
 use std::fs;
@@ -140,7 +140,9 @@ fn check(dump: &str) -> Result<&str, String> {
 
 /// Tells the eras apart by their signs (facts §0).
 fn detect_era(dump: &str) -> Result<Era, &'static str> {
-    if pattern(r#"(?m)^\s+"?emission_position"? bigint"#).is_match(dump) {
+    if dump.contains("wh_report_inbox_rows_awaiting_head") {
+        Ok(Era::V0_8901)
+    } else if pattern(r#"(?m)^\s+"?emission_position"? bigint"#).is_match(dump) {
         Ok(Era::StandAlone)
     } else if pattern(r#"(?m)^CREATE TABLE [^.]+\."?wh_receptor_handled"? \("#).is_match(dump) {
         Ok(Era::V0_4521)
@@ -177,9 +179,12 @@ GRANT SELECT ON TABLE shop.wh_outbox TO app;
 }
 
 #[test]
-fn a_dump_of_the_newest_release_replaces_era_s() {
-    let dump = "CREATE TABLE shop.wh_outbox (\n);\nCREATE TABLE shop.wh_receptor_handled (\n);\n";
-    assert_eq!(adapt(dump.as_bytes()).unwrap().era, Era::V0_4521);
+fn a_dump_replaces_the_era_of_its_release() {
+    let old = "CREATE TABLE shop.wh_outbox (\n);\nCREATE TABLE shop.wh_receptor_handled (\n);\n";
+    let new = format!("{old}CREATE FUNCTION shop.wh_report_inbox_rows_awaiting_head(");
+
+    assert_eq!(adapt(old.as_bytes()).unwrap().era, Era::V0_4521);
+    assert_eq!(adapt(new.as_bytes()).unwrap().era, Era::V0_8901);
 }
 
 #[test]

@@ -243,7 +243,7 @@ impl Row {
         self.set("generation", json!(generation))
     }
 
-    /// Omits the state row that an inbox row has from era D on, so that nothing can claim the row.
+    /// Omits the state row that an inbox row has from 0.2603 on, so that nothing can claim the row.
     pub fn without_state(mut self) -> Self {
         self.tables.retain(|table| *table != "wh_inbox_state");
         self

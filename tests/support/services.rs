@@ -5,7 +5,7 @@ use super::database::{SCHEMA, TestDatabase};
 /// Schema of the second service.
 pub const BILLING: &str = "billing_svc";
 
-/// Adds a service with empty copies of the first one's tables. In era B, both share the dead
+/// Adds a service with empty copies of the first one's tables. On 0.962, both share the dead
 /// letters in `public`.
 pub async fn add_billing_service(db: &TestDatabase) {
     db.execute(&format!(

@@ -1,4 +1,4 @@
-//! Stores work rows through the service's own functions, which exist from era E on (facts §3.4).
+//! Stores work rows through the service's own functions, which exist from 0.2624 on (facts §3.4).
 
 use serde_json::{Map, Value, json};
 use sqlx::PgConnection;

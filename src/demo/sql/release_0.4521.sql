@@ -18,11 +18,55 @@ ALTER TABLE wh_published_partition_assignment DROP COLUMN partition_owners;
 
 DROP SEQUENCE wh_outbox_emission_seq, wh_inbox_arrival_seq;
 
+-- What the stand-alone schema lacks
+
+ALTER TABLE wh_event_store
+    ADD COLUMN insert_xid xid8 DEFAULT pg_current_xact_id(),
+    ADD COLUMN supersede_slot_at bigint,
+    ADD COLUMN supersede_slot_type text;
+ALTER TABLE wh_schema_migrations
+    ADD COLUMN owner varchar(20) NOT NULL DEFAULT 'whizbang',
+    ADD COLUMN applied_version_id integer,
+    ADD COLUMN reversal text,
+    ADD COLUMN down_sql text;
+
+ALTER TABLE wh_event_body ALTER COLUMN event_data SET NOT NULL, ALTER COLUMN metadata SET NOT NULL;
+ALTER TABLE wh_message_associations ALTER COLUMN normalized_message_type TYPE varchar(500);
+ALTER TABLE wh_notify_state ALTER COLUMN effective_window_ms SET DEFAULT 0, ALTER COLUMN effective_window_ms SET NOT NULL;
+
+-- This trigger has the real name, and does nothing.
+CREATE FUNCTION wh_schema_migration_applied_by()
+RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NULL; END $$;
+
+CREATE TRIGGER wh_schema_migrations_applied_by
+    AFTER INSERT OR UPDATE ON wh_schema_migrations EXECUTE FUNCTION wh_schema_migration_applied_by();
+
 -- Storing an event writes three more tables. Nothing here reads them, so they have only the columns that identify a row.
 CREATE TABLE wh_event_metadata_staging (event_id uuid, recorded_at timestamptz) PARTITION BY RANGE (recorded_at);
 CREATE TABLE wh_event_metadata_staging_default PARTITION OF wh_event_metadata_staging DEFAULT;
 CREATE TABLE wh_stream_digests (stream_id uuid, event_type text, event_count integer, PRIMARY KEY (stream_id, event_type));
 CREATE TABLE wh_unsequenced_digest_changes (event_id uuid);
+
+-- Indexes
+
+DROP INDEX idx_inbox_state_expired;
+
+CREATE INDEX idx_outbox_pending_priority_arrival ON wh_outbox (priority, created_at, message_id)
+    INCLUDE (stream_id, instance_id, lease_expiry, scheduled_for, partition_number)
+    WHERE processed_at IS NULL AND coalesce_group IS NULL;
+
+CREATE INDEX idx_inbox_state_lease_order ON wh_inbox_state (lease_expiry, received_at, message_id)
+    INCLUDE (instance_id, priority, is_event, stream_id, partition_number, scheduled_for)
+    WHERE processed_at IS NULL AND instance_id IS NOT NULL;
+
+CREATE INDEX idx_perspective_lease_expiry ON wh_perspective_events (lease_expiry)
+    WHERE processed_at IS NULL AND instance_id IS NOT NULL;
+
+CREATE INDEX idx_event_store_slot_at ON wh_event_store
+    (origin_service_id, COALESCE(supersede_slot_type, event_type::text), supersede_slot_at)
+    WHERE supersede_slot_at IS NOT NULL;
+CREATE INDEX idx_event_store_unstamped_insert_xid ON wh_event_store (insert_xid, insert_order)
+    WHERE commit_sequence IS NULL;
 
 -- Functions
 

@@ -151,9 +151,7 @@ async fn insert_work_row(db: &TestDatabase, table: &str, id: Uuid, seed: u64) {
         fixed.extend([("event_id", literal(id)), ("stream_id", stream.clone())]);
         fixed.push(("event_data", literal("{}")));
         insert_row(db, "wh_event_store", &fixed, seed).await;
-        if db.era() >= Era::V0_1024 {
-            insert_row(db, "wh_event_body", &fixed, seed).await;
-        }
+        insert_row(db, "wh_event_body", &fixed, seed).await;
     }
     insert_row(db, table, &fixed, seed).await;
 

@@ -309,9 +309,9 @@ async fn an_event_shows_its_waiting_and_dead_lettered_projections(db: TestDataba
     screens.add_field(&output, "/data/0/now");
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_502, V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_missing_event_body_is_distinguished_from_a_reaped_one(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::V0_1024]);
+    let mut screens = Screens::changing_in(&[Era::V0_962]);
     let stream = Uuid::now_v7();
     if db.era() == Era::V0_962 {
         // On 0.962.0 the body is a NOT NULL column of the event store, so it cannot be missing.

@@ -302,7 +302,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     assert_eq!(scope.as_deref(), Some("null"));
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_502, V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();

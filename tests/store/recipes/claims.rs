@@ -29,7 +29,7 @@ async fn a_scheduled_row_blocks_its_stream(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
@@ -45,7 +45,7 @@ async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn nothing_blocks_an_inbox_row(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
@@ -58,7 +58,7 @@ async fn nothing_blocks_an_inbox_row(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn a_scheduled_item_blocks_only_its_projection(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
@@ -100,7 +100,7 @@ async fn a_finished_item_that_is_scheduled_blocks_the_next(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn the_first_failure_waits_a_minute(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
@@ -126,9 +126,11 @@ async fn the_first_failure_waits_a_minute(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
-async fn an_inbox_row_without_stream_waits_for_the_streams_of_others_from_d_on(db: TestDatabase) {
+async fn an_inbox_row_without_stream_waits_for_the_streams_of_others_from_0_2603_on(
+    db: TestDatabase,
+) {
     let mut scene = Scene::new(db).await;
     scene
         .add(
@@ -152,9 +154,9 @@ async fn an_inbox_row_without_stream_waits_for_the_streams_of_others_from_d_on(d
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
-async fn an_urgent_inbox_row_without_stream_stops_the_inbox_from_d_on(db: TestDatabase) {
+async fn an_urgent_inbox_row_without_stream_stops_the_inbox_from_0_2603_on(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let stops = scene.era() >= Era::V0_2603;
     let urgent = scene
@@ -180,7 +182,7 @@ async fn an_urgent_inbox_row_without_stream_stops_the_inbox_from_d_on(db: TestDa
     );
 }
 
-#[suite::test(quick, each_era(V0_2603, V0_2624, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_2603, V0_2624, V0_4521, StandAlone, V0_8901))]
 async fn an_inbox_row_without_state_is_lost_when_it_is_moved(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let id = scene
@@ -198,7 +200,7 @@ async fn an_inbox_row_without_state_is_lost_when_it_is_moved(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn maintenance_deletes_what_is_parked_in_the_inbox(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
@@ -215,7 +217,7 @@ async fn maintenance_deletes_what_is_parked_in_the_inbox(db: TestDatabase) {
     assert_eq!(scene.numbers(&[left]), [2]);
 }
 
-#[suite::test(quick, era(StandAlone))]
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
 async fn a_row_without_position_comes_last(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene

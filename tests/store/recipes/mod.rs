@@ -2,11 +2,13 @@
 //! between eras.
 
 mod claims;
-mod era_e_plus;
-mod era_s;
+mod held_streams;
+mod holds_and_waits;
 mod library_rules;
+mod linked_recovery;
+mod order_by_id;
 mod recovery;
-mod recovery_from_e;
+mod streams_and_roles;
 
 use serde_json::Value;
 use uuid::Uuid;
@@ -78,7 +80,7 @@ impl Scene {
 
     /// The numbers of the outbox rows in the order of the stream.
     async fn outbox_order(&self) -> Vec<usize> {
-        let place = if self.era() == Era::StandAlone {
+        let place = if self.era() >= Era::StandAlone {
             "emission_position"
         } else {
             "created_at"
@@ -90,6 +92,23 @@ impl Scene {
             ))
             .await;
         self.numbers(&ids)
+    }
+
+    /// The numbers of the rows whose ids a query returns. `ids` is what follows its SELECT.
+    async fn select(&self, ids: &str) -> Vec<usize> {
+        let ids: Vec<Uuid> = self.db.scalar(&format!("SELECT ARRAY(SELECT {ids})")).await;
+        self.numbers(&ids)
+    }
+
+    async fn stored(&self) -> Vec<usize> {
+        self.select("event_id FROM wh_event_store ORDER BY version")
+            .await
+    }
+
+    async fn fetched_by(&self, function: &str) -> Vec<usize> {
+        let arguments = format!("'{{{}}}', '{}'", self.stream, self.worker.instance());
+        self.select(&format!("message_id FROM {function}({arguments})"))
+            .await
     }
 
     fn era(&self) -> Era {

@@ -11,7 +11,7 @@ use crate::support::row::Row;
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn a_dead_letter_is_due_at_once_and_comes_back(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
@@ -46,7 +46,7 @@ async fn a_dead_letter_is_due_at_once_and_comes_back(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn a_message_that_is_already_queued_is_not_inserted_again(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
@@ -56,20 +56,20 @@ async fn a_message_that_is_already_queued_is_not_inserted_again(db: TestDatabase
         .insert(scene.next_row(WorkTable::Outbox).id(scene.rows[0]))
         .await;
 
-    let is_era_e_or_later = scene.era() >= Era::V0_2624;
-    assert_eq!(scene.recover(letter).await, Ok(!is_era_e_or_later));
+    let uses_stores = scene.era() >= Era::V0_2624;
+    assert_eq!(scene.recover(letter).await, Ok(!uses_stores));
     assert_eq!(
         scene.fetch_status_and_disposition(letter).await,
-        (if is_era_e_or_later { 0 } else { 3 }, 0)
+        (if uses_stores { 0 } else { 3 }, 0)
     );
     assert_eq!(scene.count_rows(WorkTable::Outbox).await, 1);
 }
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
-async fn an_inbox_message_comes_back_through_its_function_until_d(db: TestDatabase) {
+async fn an_inbox_message_comes_back_through_its_function_until_0_2603(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Inbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Inbox, 1).await;
 
@@ -88,7 +88,7 @@ async fn an_inbox_message_comes_back_through_its_function_until_d(db: TestDataba
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn an_item_that_was_made_again_does_not_come_back(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
@@ -129,7 +129,7 @@ async fn an_item_that_was_made_again_does_not_come_back(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn a_recovered_message_goes_to_the_end_of_its_stream(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 3).await;
@@ -141,7 +141,7 @@ async fn a_recovered_message_goes_to_the_end_of_its_stream(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn a_held_dead_letter_has_to_be_scheduled_first(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
@@ -164,9 +164,9 @@ async fn a_held_dead_letter_has_to_be_scheduled_first(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
-async fn the_next_build_releases_held_dead_letters_until_c(db: TestDatabase) {
+async fn the_next_build_releases_held_dead_letters_until_0_1024(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
     scene
@@ -186,7 +186,7 @@ async fn the_next_build_releases_held_dead_letters_until_c(db: TestDatabase) {
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn a_disposition_stops_the_fetch_but_not_a_direct_recovery(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
@@ -202,7 +202,7 @@ async fn a_disposition_stops_the_fetch_but_not_a_direct_recovery(db: TestDatabas
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
@@ -220,7 +220,7 @@ async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestData
     );
     assert_eq!(scene.fetch_status_and_disposition(new).await, (0, 0));
 
-    // Era B starts over, and later eras count the failed recovery.
+    // 0.962 starts over, and later eras count the failed recovery.
     let counted = scene.era() >= Era::V0_1024;
     let attempts: i32 = scene
         .db
@@ -233,9 +233,9 @@ async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestData
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
-async fn a_message_that_must_run_only_once_comes_back_parked_from_e_on(db: TestDatabase) {
+async fn a_message_that_must_run_only_once_comes_back_parked_from_0_2624_on(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
         .add(
@@ -250,21 +250,14 @@ async fn a_message_that_must_run_only_once_comes_back_parked_from_e_on(db: TestD
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(scene.recover(letter).await, Ok(true));
 
-    let is_era_e_or_later = scene.era() >= Era::V0_2624;
+    let uses_stores = scene.era() >= Era::V0_2624;
     assert_eq!(
         scene.claim(WorkTable::Outbox).await,
-        if is_era_e_or_later {
-            vec![2]
-        } else {
-            vec![1, 2]
-        }
+        if uses_stores { vec![2] } else { vec![1, 2] }
     );
 
     let parked = "SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'";
-    assert_eq!(
-        scene.db.scalar::<i64>(parked).await,
-        i64::from(is_era_e_or_later)
-    );
+    assert_eq!(scene.db.scalar::<i64>(parked).await, i64::from(uses_stores));
 }
 
 #[suite::test(quick, era(StandAlone))]

@@ -1,11 +1,11 @@
-//! How the newest test database behaves (facts §11, recipes 31 to 58).
+//! Collective events, closed streams, evidence of runs, roles and the partition map (facts §11,
+//! recipes 31 to 58).
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::housekeeping;
 use crate::support::library::ORIGIN;
 use crate::support::row::{Row, time};
@@ -21,8 +21,7 @@ struct Scene {
 }
 
 impl Scene {
-    async fn new() -> Self {
-        let db = TestDatabase::new(Era::StandAlone).await;
+    async fn new(db: TestDatabase) -> Self {
         let worker = Worker::start(&db).await;
         Self {
             db,
@@ -139,9 +138,9 @@ impl Scene {
 }
 
 /// Recipes 31 and 37.
-#[suite::test(quick)]
-async fn triggers_fill_collective_versions_and_clear_unflagged_cursors() {
-    let scene = Scene::new().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn triggers_fill_collective_versions_and_clear_unflagged_cursors(db: TestDatabase) {
+    let scene = Scene::new(db).await;
     let event = scene.insert_event(2).await;
     for (perspective, event) in [
         (COLLECTIVE, event),
@@ -179,8 +178,8 @@ fn resumable_progress() -> Value {
 
 /// Recipe 32: dead-letters a collective item whose handler G has finished and whose handler H has
 /// not. Returns the item and its dead letter.
-async fn abandon() -> (Scene, Uuid, Uuid) {
-    let mut scene = Scene::new().await;
+async fn abandon(db: TestDatabase) -> (Scene, Uuid, Uuid) {
+    let mut scene = Scene::new(db).await;
     let event = scene.insert_event(1).await;
     let item = scene.insert_item(COLLECTIVE, event).await;
     let progress = format!(
@@ -197,17 +196,17 @@ async fn abandon() -> (Scene, Uuid, Uuid) {
 }
 
 /// Recipe 33.
-#[suite::test(quick)]
-async fn deleting_a_collective_dead_letter_loses_its_progress() {
-    let (scene, ..) = abandon().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn deleting_a_collective_dead_letter_loses_its_progress(db: TestDatabase) {
+    let (scene, ..) = abandon(db).await;
     scene.db.execute("DELETE FROM wh_dead_letters").await;
     assert_eq!(scene.fetch_progress().await, json!([["G", false, true]]));
 }
 
 /// Recipes 34 and 35.
-#[suite::test(quick)]
-async fn completion_clears_the_marks_and_any_insert_sets_them() {
-    let (scene, item, letter) = abandon().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn completion_clears_the_marks_and_any_insert_sets_them(db: TestDatabase) {
+    let (scene, item, letter) = abandon(db).await;
     assert!(scene.recover(letter).await);
     assert_eq!(scene.fetch_progress().await, abandoned_progress());
 
@@ -228,14 +227,14 @@ async fn completion_clears_the_marks_and_any_insert_sets_them() {
 }
 
 /// Recipe 36.
-#[suite::test(quick)]
-async fn discarding_clears_the_marks_but_giving_up_does_not() {
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn discarding_clears_the_marks_but_giving_up_does_not(db: TestDatabase) {
     for (function, progress_once_discarded) in [
         ("mark_dead_letter_holding", resumable_progress()),
         // Discarding ignores a dead letter that was given up.
         ("mark_dead_letter_permanently_failed", abandoned_progress()),
     ] {
-        let (scene, _, letter) = abandon().await;
+        let (scene, _, letter) = abandon(TestDatabase::new(db.era()).await).await;
         let mark = format!("SELECT {function}('{letter}')");
         scene.db.execute(&mark).await;
         assert_eq!(scene.fetch_progress().await, abandoned_progress());
@@ -247,9 +246,9 @@ async fn discarding_clears_the_marks_but_giving_up_does_not() {
 }
 
 /// Recipes 38 and 39.
-#[suite::test(quick)]
-async fn an_item_is_late_by_version() {
-    let scene = Scene::new().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn an_item_is_late_by_version(db: TestDatabase) {
+    let scene = Scene::new(db).await;
     // Order the ids opposite to the versions.
     let third = scene.insert_event(3).await;
     let second = scene.insert_event(2).await;
@@ -274,9 +273,9 @@ async fn an_item_is_late_by_version() {
 }
 
 /// Recipes 40 to 42.
-#[suite::test(quick)]
-async fn a_sealed_stream_refuses_only_events() {
-    let mut scene = Scene::new().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn a_sealed_stream_refuses_only_events(db: TestDatabase) {
+    let mut scene = Scene::new(db).await;
     let first = scene.store("outbox", json!({})).await;
     let terminal = scene.store("outbox", json!({"Flags": 64})).await;
     let refused = scene.store("outbox", json!({})).await;
@@ -318,9 +317,9 @@ async fn a_sealed_stream_refuses_only_events() {
 }
 
 /// Recipe 43.
-#[suite::test(quick)]
-async fn an_archived_stream_refuses_events_or_requests_a_restore() {
-    let scene = Scene::new().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn an_archived_stream_refuses_events_or_requests_a_restore(db: TestDatabase) {
+    let scene = Scene::new(db).await;
     scene.store("outbox", json!({})).await;
     scene
         .db
@@ -342,9 +341,9 @@ async fn an_archived_stream_refuses_events_or_requests_a_restore() {
 }
 
 /// Recipes 44 and 45.
-#[suite::test(quick)]
-async fn a_purge_marker_stops_only_repair_copies() {
-    let mut scene = Scene::new().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn a_purge_marker_stops_only_repair_copies(db: TestDatabase) {
+    let mut scene = Scene::new(db).await;
     let marker = format!(
         "INSERT INTO wh_stream_purge_markers VALUES ('{}', '*')",
         scene.stream
@@ -387,9 +386,9 @@ async fn a_purge_marker_stops_only_repair_copies() {
 }
 
 /// Recipe 46.
-#[suite::test(quick)]
-async fn a_superseded_event_is_settled_unless_it_is_recovered() {
-    let mut scene = Scene::new().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn a_superseded_event_is_settled_unless_it_is_recovered(db: TestDatabase) {
+    let mut scene = Scene::new(db).await;
     let keyed = |sequence: i32| {
         let metadata = json!({"sk": "k", "sg": "g"});
         json!({
@@ -433,9 +432,9 @@ async fn a_superseded_event_is_settled_unless_it_is_recovered() {
 }
 
 /// Recipes 47 and 48.
-#[suite::test(quick)]
-async fn handled_events_are_recorded_but_can_be_recovered() {
-    let mut scene = Scene::new().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn handled_events_are_recorded_but_can_be_recovered(db: TestDatabase) {
+    let mut scene = Scene::new(db).await;
     let v4: Uuid = scene.db.scalar("SELECT gen_random_uuid()").await;
     let messages = [
         (json!({}), 2),
@@ -471,9 +470,9 @@ async fn handled_events_are_recorded_but_can_be_recovered() {
 }
 
 /// Recipe 49.
-#[suite::test(quick)]
-async fn applied_items_are_recorded_for_an_hour() {
-    let scene = Scene::new().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn applied_items_are_recorded_for_an_hour(db: TestDatabase) {
+    let scene = Scene::new(db).await;
     for version in [1, 2] {
         scene
             .db
@@ -494,9 +493,9 @@ async fn applied_items_are_recorded_for_an_hour() {
 }
 
 /// Recipes 50 and 51.
-#[suite::test(quick)]
-async fn recovery_accepts_messages_that_can_never_run() {
-    let mut scene = Scene::new().await;
+#[suite::test(quick, era(StandAlone))]
+async fn recovery_accepts_messages_that_can_never_run(db: TestDatabase) {
+    let mut scene = Scene::new(db).await;
     let ephemeral = scene
         .db
         .insert(Row::stored_event(scene.stream, 1).column("flags", 8))
@@ -515,9 +514,9 @@ async fn recovery_accepts_messages_that_can_never_run() {
 }
 
 /// Recipes 52 and 53.
-#[suite::test(quick)]
-async fn maintenance_dead_letters_exhausted_inbox_rows_and_recovery_unparks_them() {
-    let mut scene = Scene::new().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn maintenance_dead_letters_exhausted_inbox_rows_and_recovery_unparks_them(db: TestDatabase) {
+    let mut scene = Scene::new(db).await;
     let exhausted = scene.add(Row::inbox().parked().attempts(11)).await;
     scene.add(Row::inbox().parked().attempts(10)).await;
 
@@ -539,9 +538,9 @@ async fn maintenance_dead_letters_exhausted_inbox_rows_and_recovery_unparks_them
 }
 
 /// Recipe 54.
-#[suite::test(quick)]
-async fn stage_and_phase_decide_whether_an_instance_works() {
-    let scene = Scene::new().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn stage_and_phase_decide_whether_an_instance_works(db: TestDatabase) {
+    let scene = Scene::new(db).await;
     for (state, eligible, may_claim) in [
         ("NULL, NULL", true, true),
         ("70, 'Running'", true, true),
@@ -566,9 +565,9 @@ async fn stage_and_phase_decide_whether_an_instance_works() {
 }
 
 /// Recipe 55.
-#[suite::test(quick)]
-async fn only_the_owner_of_an_active_partition_claims() {
-    let mut scene = Scene::new().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn only_the_owner_of_an_active_partition_claims(db: TestDatabase) {
+    let mut scene = Scene::new(db).await;
     let by_map = "INSERT INTO wh_settings VALUES ('partition_ownership_mode', 'map', 'string')";
     scene.db.execute(by_map).await;
 
@@ -593,9 +592,9 @@ async fn only_the_owner_of_an_active_partition_claims() {
 }
 
 /// Recipe 56.
-#[suite::test(quick)]
-async fn an_expired_map_is_valid_while_its_members_are_alive() {
-    let scene = Scene::new().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn an_expired_map_is_valid_while_its_members_are_alive(db: TestDatabase) {
+    let scene = Scene::new(db).await;
     let live = scene.worker.instance();
     let gone = scene.db.insert(Row::gone_instance()).await;
     let is_valid = async || {
@@ -624,9 +623,9 @@ async fn an_expired_map_is_valid_while_its_members_are_alive() {
 }
 
 /// Recipe 57.
-#[suite::test(quick)]
-async fn the_progress_window_keeps_a_role_after_its_lease() {
-    let scene = Scene::new().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn the_progress_window_keeps_a_role_after_its_lease(db: TestDatabase) {
+    let scene = Scene::new(db).await;
     let holder = scene.worker.instance();
     let elect = format!(
         "INSERT INTO wh_role_assignments
@@ -648,9 +647,9 @@ async fn the_progress_window_keeps_a_role_after_its_lease() {
 }
 
 /// Recipe 58. The service has no SQL function for this rule, so the test spells it out.
-#[suite::test(quick)]
-async fn an_active_schedule_is_overdue_after_a_minute() {
-    let scene = Scene::new().await;
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn an_active_schedule_is_overdue_after_a_minute(db: TestDatabase) {
+    let scene = Scene::new(db).await;
     let due = |when: &str, status: i32| {
         Row::schedule_without_key(0)
             .status(status)

@@ -1,7 +1,6 @@
 //! How the release 0.4521.0 orders the messages of a stream by their ids (facts §20).
 
 use serde_json::json;
-use uuid::Uuid;
 
 use super::{NOTHING, Scene};
 use crate::support::data::{PERSPECTIVE, WorkTable};
@@ -51,22 +50,6 @@ impl Scene {
         let store = format!("SELECT store_outbox_messages('{call}', NULL, NULL, now(), 10000)");
         db.execute(&store).await;
         Self::of(db, events).await
-    }
-
-    async fn select(&self, ids: &str) -> Vec<usize> {
-        let ids: Vec<Uuid> = self.db.scalar(&format!("SELECT ARRAY(SELECT {ids})")).await;
-        self.numbers(&ids)
-    }
-
-    async fn stored(&self) -> Vec<usize> {
-        self.select("event_id FROM wh_event_store ORDER BY version")
-            .await
-    }
-
-    async fn fetched_by(&self, function: &str) -> Vec<usize> {
-        let arguments = format!("'{{{}}}', '{}'", self.stream, self.worker.instance());
-        self.select(&format!("message_id FROM {function}({arguments})"))
-            .await
     }
 
     /// Stores two events, a cursor at the first and an item for the second. Returns the cursor's

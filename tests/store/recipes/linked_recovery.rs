@@ -1,4 +1,4 @@
-//! Recovery from era E on, where a dead letter stays linked to its requeued message.
+//! Recovery from 0.2624 on, where a dead letter stays linked to its requeued message.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -30,7 +30,7 @@ async fn publish(scene: &mut Scene) {
     assert_eq!(scene.count_rows(WorkTable::Outbox).await, 0);
 }
 
-#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone, V0_8901))]
 async fn a_dead_letter_recovers_until_its_message_is_done(db: TestDatabase) {
     let (mut scene, letter) = scene_with_recovered_message(db).await;
     assert_eq!(scene.fetch_status_and_disposition(letter).await, (1, 0));
@@ -45,7 +45,7 @@ async fn a_dead_letter_recovers_until_its_message_is_done(db: TestDatabase) {
     assert!(scene.db.scalar::<bool>(&settled).await);
 }
 
-#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone, V0_8901))]
 async fn changing_a_recovering_dead_letter_breaks_the_link(db: TestDatabase) {
     let (mut scene, letter) = scene_with_recovered_message(db).await;
     scene
@@ -67,7 +67,7 @@ async fn changing_a_recovering_dead_letter_breaks_the_link(db: TestDatabase) {
     publish(&mut scene).await;
 }
 
-#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone, V0_8901))]
 async fn the_sweep_breaks_the_link_and_the_message_runs_twice(db: TestDatabase) {
     let (mut scene, letter) = scene_with_recovered_message(db).await;
     scene
@@ -88,7 +88,7 @@ async fn the_sweep_breaks_the_link_and_the_message_runs_twice(db: TestDatabase) 
     publish(&mut scene).await;
 }
 
-#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone, V0_8901))]
 async fn a_newer_dead_letter_reopens_the_recovered_one(db: TestDatabase) {
     let (mut scene, old) = scene_with_recovered_message(db).await;
     publish(&mut scene).await;
@@ -107,7 +107,7 @@ async fn a_newer_dead_letter_reopens_the_recovered_one(db: TestDatabase) {
     assert_eq!(scene.db.scalar::<i64>(open).await, 2);
 }
 
-#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone, V0_8901))]
 async fn the_service_brings_an_inbox_message_back(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let hop = json!({"sc": {"v": {"Sc": {"t": "acme"}}}});
@@ -153,7 +153,7 @@ async fn the_service_brings_an_inbox_message_back(db: TestDatabase) {
     assert_eq!(scene.count_rows(WorkTable::Inbox).await, 0);
 }
 
-#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone, V0_8901))]
 async fn a_dead_letter_holds_what_the_message_was(db: TestDatabase) {
     let mut scene = Scene::with_rows(db, WorkTable::Outbox, 1).await;
     let moved = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -166,7 +166,7 @@ async fn a_dead_letter_holds_what_the_message_was(db: TestDatabase) {
     assert_eq!(envelope(moved).await, envelope(made).await);
 }
 
-#[suite::test(quick, era(StandAlone))]
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
 async fn an_old_dead_letter_takes_its_scope_from_its_event(db: TestDatabase) {
     let scene = Scene::new(db).await;
     let event = Row::stored_event(scene.stream, 1).scope(json!({"t": "stored"}));
@@ -194,7 +194,7 @@ async fn an_old_dead_letter_takes_its_scope_from_its_event(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone, V0_8901))]
 async fn an_item_comes_back_and_rewinds_its_projection(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let event = scene.db.insert(Row::stored_event(scene.stream, 4)).await;
@@ -227,7 +227,7 @@ async fn an_item_comes_back_and_rewinds_its_projection(db: TestDatabase) {
     assert_eq!(scene.fetch_status_and_disposition(letter).await, (3, 0));
 }
 
-#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone, V0_8901))]
 async fn an_item_that_cannot_run_is_held(db: TestDatabase) {
     let scene = Scene::new(db).await;
     let event = scene.db.insert(Row::stored_event(scene.stream, 1)).await;
@@ -247,7 +247,7 @@ async fn an_item_that_cannot_run_is_held(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_2624, V0_4521, StandAlone, V0_8901))]
 async fn a_message_that_the_event_store_lacks_is_appended(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene.db.insert(Row::stored_event(scene.stream, 3)).await;
