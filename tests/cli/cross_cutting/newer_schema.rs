@@ -29,7 +29,7 @@ async fn record_version(db: &TestDatabase, version: &str) {
     .await;
 }
 
-/// The findings of `doctor` about the release, one on each line.
+/// The findings of `doctor` about the release, each followed by its remedies.
 fn release_findings(db: &TestDatabase) -> String {
     let report = run(db, "doctor -o json").json();
     let checks = ["era", "trial", "unknown-schema", "dead-lettering"];
@@ -38,8 +38,9 @@ fn release_findings(db: &TestDatabase) -> String {
     let mut lines = Vec::new();
     for row in report["data"].as_array().unwrap() {
         if checks.iter().any(|check| row["check"] == *check) {
-            let cells = ["check", "status", "finding", "remedy"].map(|name| text(&row[name]));
-            lines.push(cells.join(" | ").trim_end_matches([' ', '|']).to_owned());
+            let cells = ["check", "status", "finding"].map(|name| text(&row[name]));
+            lines.push(cells.join(" | "));
+            lines.extend(row["remedies"].as_array().unwrap().iter().map(text));
         }
     }
     lines.join("\n")
@@ -90,7 +91,7 @@ async fn only_a_change_mentions_a_newer_release(db: TestDatabase) {
     assert!(!quiet.expect_status(0).stderr.contains(ASSUMPTION));
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901))]
 async fn the_trial_passes_and_leaves_nothing_behind(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     db.insert(Row::outbox().stream(Uuid::now_v7())).await;
@@ -171,6 +172,73 @@ async fn a_reworded_note_fails_the_trial(db: TestDatabase) {
     .await;
 
     Screens::new().add_text("doctor", release_findings(&db));
+}
+
+#[suite::test(era(V0_8901))]
+async fn the_newest_release_is_known_and_confirms_every_rule(db: TestDatabase) {
+    record_version(&db, "0.8901.0").await;
+    Screens::new().add_text("doctor", release_findings(&db));
+}
+
+#[suite::test(era(V0_8901))]
+async fn a_replay_is_refused_if_the_workers_sort_by_id_again(db: TestDatabase) {
+    record_version(&db, "0.9500.0").await;
+    db.execute(
+        "DROP FUNCTION fetch_outbox_batch_in_stream_order;
+         CREATE FUNCTION fetch_outbox_batch_in_stream_order(streams uuid[], instance uuid)
+         RETURNS TABLE (message_id uuid) LANGUAGE sql
+         AS 'SELECT message_id FROM wh_outbox
+             WHERE stream_id = ANY (streams) AND instance_id = instance ORDER BY 1'",
+    )
+    .await;
+    let letter = DeadLetter::outbox_since_0_2624();
+    let letter = db.insert(letter).await.to_string();
+
+    let refused = change(&db, &["replay", &letter]).run().expect_status(7);
+
+    refused.assert_stderr_contains("sorted a stream by its ids");
+}
+
+/// Inserts a stream of two outbox messages, and returns the id of the first.
+async fn insert_stream(db: &TestDatabase, head: Row) -> String {
+    let stream = Uuid::now_v7();
+    let head = db.insert(head.stream(stream).at("-2m")).await;
+    db.insert(Row::outbox().stream(stream).at("-1m")).await;
+    head.to_string()
+}
+
+#[suite::test(era(V0_8901))]
+async fn a_park_promises_to_hold_its_stream_only_where_the_release_does(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let untried = insert_stream(&db, Row::outbox()).await;
+    let failed = insert_stream(&db, Row::outbox().attempts(1).failed("boom")).await;
+    let paused = insert_stream(&db, Row::outbox()).await;
+
+    for args in [
+        &["park", &untried, "--until", "+1h"][..],
+        &["park", &failed, "--until", "+1h"],
+        &["park", &failed],
+        &["stream", "park", &paused],
+    ] {
+        screens.add(&change(&db, args).run().expect_status(0));
+    }
+}
+
+/// A prerelease can have a release's rule before it has that release's marker.
+#[suite::test(era(V0_8901))]
+async fn a_park_works_but_promises_nothing_that_the_trial_has_disproved(db: TestDatabase) {
+    let mut screens = Screens::new();
+    db.execute("DROP FUNCTION wh_report_inbox_rows_awaiting_head")
+        .await;
+    record_version(&db, "0.8000.0-alpha.1").await;
+    let head = insert_stream(&db, Row::outbox()).await;
+
+    let preview = change(&db, &["park", &head, "--dry-run"]).run();
+    screens.add(&preview.expect_status(0));
+    screens.add(&change(&db, &["park", &head]).run().expect_status(0));
+    change(&db, &["stream", "set-aside", &head])
+        .run()
+        .expect_status(7);
 }
 
 #[suite::test(era(StandAlone))]

@@ -1,5 +1,8 @@
 //! Tries the service's functions on rows of our own, and rolls back. `domain/release/trial.rs` says
 //! which change relies on which rule.
+//!
+//! The only existing row that a trial locks is the one that limits an instance's wake-ups. The
+//! inbox's store skips it if it is locked, and the rollback frees it three statements later.
 
 mod dead_letters;
 mod fetch;
