@@ -8,6 +8,7 @@ use crate::base::instant::Instant;
 use crate::base::sentences::as_clause;
 use crate::base::sentences::as_sentence;
 use crate::domain::change::Actor;
+use crate::domain::change::ChangeAction;
 use crate::domain::consent::PriorConsent;
 use crate::domain::invariant::{BuiltInInvariant, Invariant};
 use crate::domain::postponement::{Operator, OperatorRole};
@@ -288,8 +289,17 @@ impl Context<'_> {
         self.operator().unwrap_or_default()
     }
 
+    /// Fails if a trial disproves a rule that this change relies on. Call this before its preview.
+    pub async fn verify_rules_of(&mut self, action: ChangeAction) -> Result<()> {
+        if action.changes_the_service() {
+            self.store.verify_rules_of(action).await?;
+            self.note_assumed_rules();
+        }
+        Ok(())
+    }
+
     /// Says once that a change assumes the rules of another release, if it does.
-    pub fn note_assumed_rules(&mut self) {
+    fn note_assumed_rules(&mut self) {
         if let Some(version) = self.store.take_assumed_version() {
             self.console.note(&as_sentence(&version.describe()));
         }

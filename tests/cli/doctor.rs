@@ -90,7 +90,7 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
         Era::V0_2603 => "of 0.2603.0",
         Era::V0_2624 => "of 0.2624.0",
         Era::V0_4521 => "of 0.4457.0",
-        Era::StandAlone => "after 0.4521.0",
+        Era::StandAlone => "of December 2026",
         Era::V0_8901 => "of 0.8901.0",
     };
     assert!(era.contains(version), "{era}");

@@ -163,9 +163,8 @@ pub async fn run(
     }
 
     // A runner makes its own trial, with its own role.
-    if verb.action().changes_the_service() && !matches!(mode, RunMode::Submit) {
-        context.store.verify_rules_of(verb.action()).await?;
-        context.note_assumed_rules();
+    if !matches!(mode, RunMode::Submit) {
+        context.verify_rules_of(verb.action()).await?;
     }
 
     change.survey = FilterSurvey::take(

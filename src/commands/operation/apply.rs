@@ -76,6 +76,7 @@ impl OperationApplyArgs {
         let plan: PlanOptions = recorded::parse_options(&operation.parameters)?;
         pace.warn_about_unused_flags(context.console);
 
+        context.verify_rules_of(action).await?;
         warn_about_age(context, &operation);
 
         let is_bound_by_approval =

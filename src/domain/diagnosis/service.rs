@@ -11,7 +11,7 @@ use super::explanation::{describe_takeover, explain_cause};
 use super::wording::describe_message;
 use crate::base::instant::Instant;
 use crate::domain::work_row::WorkRow;
-use crate::invocation::suggest::command;
+use crate::invocation::suggest::{SuggestedCommand, command};
 
 /// The advice for messages that are overdue for grouping.
 pub(super) const LATE_GROUPING_ADVICE: &str =
@@ -103,6 +103,15 @@ impl ServiceCircumstances {
         self.starving_rows.first().copied()
     }
 
+    /// The command that gets the [`starving_row`](Self::starving_row) out of the way.
+    pub fn unblock_inbox(&self, starving_row: Uuid) -> SuggestedCommand {
+        if self.rules.can_dead_letter {
+            command!("promote {starving_row} --table inbox")
+        } else {
+            command!("park {starving_row} --table inbox")
+        }
+    }
+
     /// Reports a message that keeps the inbox from being claimed.
     pub fn starved_inbox_note(&self, service: Option<&str>) -> Option<String> {
         let starving_row = self.starving_row()?;
@@ -110,7 +119,7 @@ impl ServiceCircumstances {
             "the inbox is stuck: message {starving_row} can't be claimed because it has \
              interactive priority but no stream. It blocks all ordinary messages. Run {} to \
              unblock them",
-            command!("promote {starving_row} --table inbox").for_service(service)
+            self.unblock_inbox(starving_row).for_service(service)
         ))
     }
 

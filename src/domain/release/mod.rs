@@ -35,7 +35,7 @@ const RELEASES: &[Release] = &[
     },
     Release::new(
         8901,
-        Marker::Function("wh_report_inbox_rows_awaiting_head"),
+        Marker::Column("wh_dead_letters", "held_by_operator"),
         V0_8901,
     ),
 ];

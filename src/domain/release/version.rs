@@ -41,6 +41,11 @@ enum VersionKind {
     Known(String),
     StandAlone,
     Newer(String),
+    /// A known release runs, but a newer one has run too, and may have left its functions.
+    AfterNewer {
+        running: String,
+        newer: String,
+    },
     Alpha(String),
     /// The schema is that of another release, as after a rollback.
     Mismatched(String),
@@ -48,13 +53,31 @@ enum VersionKind {
     Unknown,
 }
 
+impl VersionKind {
+    fn is_newer(&self) -> bool {
+        matches!(self, Self::Newer(_) | Self::AfterNewer { .. })
+    }
+}
+
 impl ServiceVersion {
-    pub fn new(recorded: Option<&str>, release: Release) -> Self {
-        let kind = recorded.and_then(|recorded| classify(recorded, release));
-        Self {
-            kind: kind.unwrap_or(VersionKind::Unknown),
-            release,
-        }
+    /// `recorded` has every version that has run, the latest first.
+    pub fn new(recorded: &[&str], release: Release) -> Self {
+        let mut kinds = recorded.iter().map(|version| classify(version, release));
+        let latest = kinds.next().flatten().unwrap_or(VersionKind::Unknown);
+        let earlier_newer = kinds.flatten().find(VersionKind::is_newer);
+
+        let kind = match (latest, earlier_newer) {
+            (VersionKind::Known(running), Some(VersionKind::Newer(newer))) => {
+                VersionKind::AfterNewer { running, newer }
+            }
+            (latest, _) => latest,
+        };
+        Self { kind, release }
+    }
+
+    /// Whether a release that is newer than all known ones has run.
+    pub fn is_newer(&self) -> bool {
+        self.kind.is_newer()
     }
 
     /// Whether the rules are only those of the nearest known release.
@@ -66,7 +89,7 @@ impl ServiceVersion {
     pub fn describe(&self) -> String {
         let rules = match self.release.first_version {
             Some(version) => format!("the rules of {version}"),
-            None => "the rules of the alphas after 0.4521.0".to_owned(),
+            None => "the rules of December 2026".to_owned(),
         };
 
         match &self.kind {
@@ -75,6 +98,10 @@ impl ServiceVersion {
             VersionKind::Newer(version) => {
                 format!("Whizbang {version} is newer than this tool, which assumes {rules}")
             }
+            VersionKind::AfterNewer { running, newer } => format!(
+                "the service runs Whizbang {running}, but has also run {newer}. That is newer than \
+                 this tool, which assumes {rules}"
+            ),
             VersionKind::Alpha(version) => {
                 format!("Whizbang {version} is a prerelease, so this tool assumes {rules}")
             }
@@ -137,7 +164,17 @@ mod tests {
 
         for (recorded, schema, kind) in cases {
             let release = Release::of_version(Version::new(0, schema, 0)).unwrap();
-            assert_eq!(ServiceVersion::new(Some(recorded), release).kind, kind);
+            assert_eq!(ServiceVersion::new(&[recorded], release).kind, kind);
         }
+    }
+
+    #[test]
+    fn an_older_instance_that_starts_last_does_not_hide_a_newer_release() {
+        let release = Release::of_version(NEWEST_KNOWN).unwrap();
+        let is_assumed = |recorded| ServiceVersion::new(recorded, release).has_assumed_rules();
+
+        assert!(is_assumed(&["0.8901.0", "unknown", "1.0.0"]));
+        assert!(!is_assumed(&["0.8901.0", "0.8000.0-alpha.1", "0.4521.0"]));
+        assert!(is_assumed(&[]));
     }
 }

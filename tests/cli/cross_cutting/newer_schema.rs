@@ -49,18 +49,19 @@ fn release_findings(db: &TestDatabase) -> String {
 #[suite::test(era(V0_4521))]
 async fn doctor_names_the_version_that_was_recorded_last(db: TestDatabase) {
     let mut screens = Screens::new();
-    for version in ["0.4457.0", "0.4600.0-alpha.3", "0.9500.0", "0.2626.0", "?"] {
-        record_version(&db, version).await;
-        screens.add_text(version, release_findings(&db));
-    }
-
-    // These two releases have the same SQL, so the upgrade leaves no row.
     record_version(&db, "0.4457.0").await;
+
+    // The next release has the same SQL, so only its instance shows the upgrade.
     let instance = Row::live_instance().column("library_version", "0.4521.0+8c1f2e7");
     db.insert(instance).await;
     db.execute("UPDATE wh_service_instances SET started_at = now()")
         .await;
-    assert!(release_findings(&db).contains("runs Whizbang 0.4521.0"));
+    screens.add_text("an instance of 0.4521.0", release_findings(&db));
+
+    for version in ["0.4600.0-alpha.3", "0.2626.0", "?", "0.9500.0", "0.4457.0"] {
+        record_version(&db, version).await;
+        screens.add_text(version, release_findings(&db));
+    }
 }
 
 #[suite::test(quick, era(StandAlone))]
@@ -141,8 +142,12 @@ async fn a_stored_plan_is_not_applied_after_its_rule_has_changed(db: TestDatabas
     db.execute(BREAK_RECOVERY).await;
     record_version(&db, "0.9500.0").await;
 
-    let apply = change(&db, &["operation", "apply", plan.as_str().unwrap()]).run();
-    apply.expect_status(7).assert_stderr_contains("in a trial");
+    for flags in [&["--dry-run"][..], &[]] {
+        let apply = change(&db, &["operation", "apply", plan.as_str().unwrap()]);
+        let refused = apply.args(flags).run().expect_status(7);
+        refused.assert_stderr_contains("a trial");
+        assert!(!refused.stderr.contains("resume"), "{}", refused.stderr);
+    }
 }
 
 #[suite::test(era(V0_4521))]
@@ -224,11 +229,29 @@ async fn a_park_promises_to_hold_its_stream_only_where_the_release_does(db: Test
     }
 }
 
+#[suite::test(era(V0_8901))]
+async fn a_hold_does_not_promise_to_outlast_the_restore_of_an_archive(db: TestDatabase) {
+    let letter = DeadLetter::outbox_since_0_2624().column("failure_reason", 27);
+    let letter = db.insert(letter).await.to_string();
+
+    Screens::new().add(&change(&db, &["dlq", "hold", &letter]).run());
+}
+
+#[suite::test(era(StandAlone))]
+async fn a_trial_row_that_is_refused_disproves_nothing(db: TestDatabase) {
+    db.execute("ALTER TABLE wh_perspective_events ADD COLUMN lane int NOT NULL")
+        .await;
+    let row = db.insert(Row::outbox()).await.to_string();
+
+    let promote = change(&db, &["promote", &row, "--generation=1"]);
+    promote.run().expect_status(0);
+}
+
 /// A prerelease can have a release's rule before it has that release's marker.
 #[suite::test(era(V0_8901))]
 async fn a_park_works_but_promises_nothing_that_the_trial_has_disproved(db: TestDatabase) {
     let mut screens = Screens::new();
-    db.execute("DROP FUNCTION wh_report_inbox_rows_awaiting_head")
+    db.execute("ALTER TABLE wh_dead_letters DROP COLUMN held_by_operator CASCADE")
         .await;
     record_version(&db, "0.8000.0-alpha.1").await;
     let head = insert_stream(&db, Row::outbox()).await;

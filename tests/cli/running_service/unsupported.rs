@@ -1,5 +1,7 @@
 //! Services that make no dead letters.
 
+use uuid::Uuid;
+
 use super::run;
 use crate::support::change::change;
 use crate::support::database::{SCHEMA, TestDatabase};
@@ -32,11 +34,15 @@ async fn no_dead_letter_is_forecast_if_the_driver_has_broken_the_move(db: TestDa
     ))
     .await;
     db.insert(Row::live_instance()).await;
-    let failing = Row::outbox().stream(uuid::Uuid::now_v7()).attempts(11);
+    let failing = Row::outbox().stream(Uuid::now_v7()).attempts(11);
     let id = db
         .insert(failing.failed(TOO_LARGE).scheduled_in("4m"))
         .await;
-    let received = db.insert(Row::inbox()).await;
+    let received = Row::inbox()
+        .stream(Uuid::now_v7())
+        .attempts(11)
+        .failed("boom");
+    let received = db.insert(received.scheduled_in("4m")).await;
 
     for line in [
         "overview".to_owned(),
@@ -50,7 +56,7 @@ async fn no_dead_letter_is_forecast_if_the_driver_has_broken_the_move(db: TestDa
     ] {
         let output = run(&db, &line).expect_status(0);
         let text = (output.stdout + &output.stderr).replace("can't dead-letter", "");
-        for absent in ["dead-letter", "whizbang promote"] {
+        for absent in ["dead-letter", "whizbang promote", "Promote"] {
             assert!(!text.contains(absent), "{line}: {text}");
         }
     }

@@ -13,6 +13,7 @@ use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttem
 use crate::domain::audit_record::SharedFields;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::effect::Effect;
+use crate::domain::failure_reason::FailureReason;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::{ChangeEffect, Postponement, PostponementKind};
@@ -165,7 +166,17 @@ impl DeadLetterRule for HoldVerb {
             item.objections
                 .extend(self.object_if_held(resolved, &tx.capabilities().session_role));
 
-            item.effects.push(effect.clone());
+            // A restore releases these whatever their disposition (facts §1.17).
+            let awaits_restore = letter.failure_reason == FailureReason::AWAITING_RESTORE;
+            item.effects.push(if awaits_restore {
+                Effect::risk(
+                    "It is on hold, but the service releases it if its stream's archive is restored.",
+                    "They are on hold, but the service releases them if their streams' archives are \
+                     restored.",
+                )
+            } else {
+                effect.clone()
+            });
             if let Some(newer) = newer.get(&letter.dead_letter_id) {
                 item.effects.push(Effect::risk(
                     format!("Its message is stopped only if its newer dead letter, {newer}, is held too."),

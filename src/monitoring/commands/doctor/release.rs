@@ -30,10 +30,15 @@ pub(super) async fn check(store: &mut Store, service: &str) -> Result<Vec<Doctor
 
     for (rule, verdict) in &results {
         if let TrialVerdict::Disproved(problem) = verdict {
-            let text = format!("in a trial that was rolled back, {problem}");
-            let refusal = describe_refusal(*rule, capabilities.rules);
-            let remedies = capabilities.needs_trial(&version).then_some(refusal);
-            findings.push(DoctorFinding::problem(TRIAL_CHECK, text).with_remedies(remedies));
+            let text = format!("in a trial, {problem}");
+            let is_enforced = capabilities.needs_trial(&version);
+            let refusal = is_enforced.then(|| describe_refusal(*rule, capabilities.rules));
+            let upgrade = "a newer version of whizbang may support this release";
+            findings.push(
+                DoctorFinding::problem(TRIAL_CHECK, text)
+                    .with_remedies(refusal)
+                    .with_remedies(version.is_newer().then_some(upgrade)),
+            );
         }
     }
     findings.extend(confirmed_finding(&results));
@@ -68,10 +73,14 @@ fn version_findings(version: &ServiceVersion, capabilities: &Capabilities) -> Ve
 fn describe_refusal(rule: TrialRule, rules: Rules) -> String {
     let actions = ChangeAction::ALL.iter();
     let refused = actions.filter(|action| rule.is_required_by(**action, rules));
-    let names = Vec::from_iter(refused.map(|action| action.name()));
+    let commands = Vec::from_iter(refused.map(|action| match action {
+        ChangeAction::Promote | ChangeAction::Replay => format!("`{}`", action.name()),
+        ChangeAction::SetAside => format!("`stream {}`", action.name()),
+        _ => format!("`dlq {}`", action.name()),
+    }));
     format!(
-        "upgrade whizbang. Until then, it refuses {} without `--allow-unknown-schema`",
-        list_in_prose(&names)
+        "you need `--allow-unknown-schema` for {}",
+        list_in_prose(&commands)
     )
 }
 
@@ -87,11 +96,14 @@ fn confirmed_finding(results: &TrialResults) -> Option<DoctorFinding> {
     if !confirmed.is_empty() {
         let mut text = format!("a trial confirmed {}", list_in_prose(&confirmed));
         if !untried.is_empty() {
-            text += &format!(". It couldn't test {}", list_in_prose(&untried));
+            text += &format!(". Not tested: {}", untried.join(", "));
         }
         return Some(DoctorFinding::ok(TRIAL_CHECK, text));
     }
 
-    let text = format!("a trial couldn't test {}", list_in_prose(&untried));
+    let text = format!(
+        "a trial confirmed nothing. Not tested: {}",
+        untried.join(", ")
+    );
     (!untried.is_empty()).then(|| DoctorFinding::note(TRIAL_CHECK, text))
 }

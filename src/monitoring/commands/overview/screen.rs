@@ -171,13 +171,19 @@ pub(super) fn starving_row(service: &ServiceVitals) -> Option<Uuid> {
 }
 
 fn starved_inbox_entry(service: &ServiceVitals) -> Option<Entry> {
-    let promote = command!("promote {} --table inbox", starving_row(service)?);
+    let circumstances = service.circumstances.as_ref()?;
+    let unblock = circumstances.unblock_inbox(starving_row(service)?);
+    let remedy = if circumstances.rules.can_dead_letter {
+        "Dead-letter it to unblock the inbox."
+    } else {
+        "Park it to unblock the inbox."
+    };
     let entry = Entry::marked(
         Mark::Critical,
         "The inbox is stuck behind a message with no stream",
     )
-    .details([Text::muted("Dead-letter it to unblock the inbox.")])
-    .command(&promote.for_service(service.service.as_str()));
+    .details([Text::muted(remedy)])
+    .command(&unblock.for_service(service.service.as_str()));
     Some(entry)
 }
 

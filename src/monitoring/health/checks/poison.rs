@@ -63,13 +63,15 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         message = format!("{message}, and {deletion}");
     }
 
+    let way_out = if tx.rules().can_dead_letter {
+        "Promote them to keep them."
+    } else {
+        "It can't dead-letter them, so save them with `message show ID --payload`."
+    };
     let reading = CheckReading::new([MeasuredValue::from_count(count)], message, command)
         .with_advice(advice, None);
     Ok(match deletion {
-        Some(deletion) => reading.with_remedy(&format!(
-            "{} Promote them to keep them.",
-            as_sentence(&deletion)
-        )),
+        Some(deletion) => reading.with_remedy(&format!("{} {way_out}", as_sentence(&deletion))),
         None => reading,
     })
 }

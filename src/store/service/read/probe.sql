@@ -50,18 +50,21 @@ WHERE c.relname = ANY ('{
 }'::name[])
 UNION ALL
 -- The service functions that whizbang adapts to.
-SELECT p.pronamespace::pg_catalog.regnamespace::text, p.proname::text || '()',
+SELECT p.pronamespace::pg_catalog.regnamespace::text,
+       CASE p.proname WHEN 'claim_orphaned_outbox' THEN 'claim_in_runs'
+                      WHEN 'move_to_dead_letters' THEN 'broken_move'
+                      ELSE p.proname::text END || '()',
        pg_catalog.has_schema_privilege(p.pronamespace, 'USAGE'), pg_catalog.has_function_privilege(p.oid, 'EXECUTE'),
        NULL, NULL, NULL, false, false
 FROM pg_catalog.pg_proc AS p
 WHERE p.proname = ANY ('{
     wh_instance_may_claim, wh_role_is_held, wh_partition_map_is_valid,
-    wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort, wh_report_inbox_rows_awaiting_head,
+    wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort,
     fetch_outbox_batch, fetch_outbox_batch_in_stream_order,
     claim_orphaned_outbox, move_to_dead_letters, submit_request, abandon_request
 }'::name[])
-  -- Every service has these two. They are listed only if the claim takes a stream's rows in runs, and if the move is
-  -- broken: it compares its argument with a table's name that a driver has qualified with the schema.
+  -- Every service has these two. They are listed, under other names, only if the claim takes a stream's rows in runs, and
+  -- if the move is broken: it compares its argument with a table's name that a driver has qualified with the schema.
   AND CASE p.proname WHEN 'claim_orphaned_outbox' THEN 'p_run_length' = ANY (p.proargnames)
                      WHEN 'move_to_dead_letters' THEN pg_catalog.strpos(p.prosrc, '.wh_outbox'' THEN') > 0
                      ELSE true END;

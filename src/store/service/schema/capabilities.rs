@@ -207,13 +207,11 @@ impl Capabilities {
             Marker::Table(table) => self.has_table(table),
             Marker::Column(table, column) => self.has_column(table, column),
             Marker::Function(function) => self.has_function(function),
-            // The probe lists the claim only if it has that argument.
-            Marker::ClaimInRuns => self.has_function("claim_orphaned_outbox"),
+            Marker::ClaimInRuns => self.has_function("claim_in_runs"),
         });
 
         self.rules = self.release.rules;
-        // The probe lists this function only if it is broken.
-        self.rules.can_dead_letter = !self.has_function("move_to_dead_letters");
+        self.rules.can_dead_letter = !self.has_function("broken_move");
     }
 
     /// Fails if the service's own function can't make a dead letter.

@@ -11,11 +11,11 @@ queries! {
 }
 
 pub async fn fetch(tx: &mut ReadTx<'_>) -> Result<ServiceVersion> {
-    let row: Option<(String,)> = tx
-        .fetch_optional("read the service's version", statement(RECORDED))
+    let rows: Vec<(String,)> = tx
+        .fetch_all("read the service's version", statement(RECORDED))
         .await?;
-    let recorded = row.as_ref().map(|(version,)| version.as_str());
-    Ok(ServiceVersion::new(recorded, tx.capabilities().release))
+    let recorded = Vec::from_iter(rows.iter().map(|(version,)| version.as_str()));
+    Ok(ServiceVersion::new(&recorded, tx.capabilities().release))
 }
 
 impl Capabilities {

@@ -1,4 +1,4 @@
--- The version of the library that the service has recorded last (facts §0).
+-- The versions of the library that the service has recorded, the latest first (facts §0).
 --
 -- A start writes no row to wh_schema_versions if no migration has changed, or if that version has run before. So the
 -- instances are asked too, although older ones have no such column.
@@ -11,5 +11,5 @@ FROM (
     CROSS JOIN LATERAL (SELECT library_version::text, i.started_at, 0 FROM service_instances AS i) AS instance
 ) AS recorded
 WHERE recorded.version IS NOT NULL
-ORDER BY recorded.at DESC, recorded.id DESC
-LIMIT 1
+GROUP BY recorded.version
+ORDER BY max(recorded.at) DESC, max(recorded.id) DESC

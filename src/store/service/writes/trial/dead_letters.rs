@@ -83,7 +83,10 @@ pub(super) async fn try_dead_lettering(tx: &mut ReadTx<'_>) -> Result<TrialVerdi
     }
 
     for table in WorkTable::ALL {
-        let message = TrialMessage::insert(tx, table).await?;
+        // No change inserts such a row, so a refusal of it proves nothing.
+        let Ok(message) = TrialMessage::insert(tx, table).await else {
+            return Ok(NotTried);
+        };
         let letter = match message.dead_letter(tx).await? {
             Some(letter) => message.read_letter(tx, letter).await?,
             None => None,

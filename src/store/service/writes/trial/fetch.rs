@@ -85,7 +85,7 @@ pub(super) async fn try_stream_hold(tx: &mut ReadTx<'_>) -> Result<TrialVerdict>
         (HoldRule::AnyFutureTime, false, false) | (HoldRule::Unknown, ..) => TrialVerdict::NotTried,
         (_, false, _) => disproved("a message that waits for a retry didn't hold its stream"),
         (_, true, false) => disproved("a parked message didn't hold its stream"),
-        (_, true, true) => disproved("a message that hasn't failed held its stream"),
+        (_, true, true) => disproved("a parked message unexpectedly held its stream"),
     })
 }
 

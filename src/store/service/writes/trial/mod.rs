@@ -88,22 +88,18 @@ async fn verify_rules(
     });
 
     match problem {
-        Some(problem) if !findings.is_overridden => Err(disproved_error(action, problem)),
+        Some(problem) if !findings.is_overridden => Err(disproved_error(problem)),
         _ => Ok(()),
     }
 }
 
-fn disproved_error(action: ChangeAction, problem: &str) -> Error {
-    let message = format!(
-        "the service doesn't behave as `{}` expects: in a trial that was rolled back, {problem}",
-        action.name()
-    );
+fn disproved_error(problem: &str) -> Error {
     let doctor = command!("doctor");
-    Error::schema(message)
-        .hint(format!(
-            "a newer version of whizbang may support it; {doctor} has the details"
-        ))
-        .hint("if you know that the difference is harmless, use `--allow-unknown-schema`")
+    Error::schema(format!(
+        "the service doesn't behave as this command expects: in a trial, {problem}"
+    ))
+    .hint(format!("{doctor} lists the commands that are affected"))
+    .hint("if you know that the difference is harmless, use `--allow-unknown-schema`")
 }
 
 /// Spares the server's log the errors of a trial that can't begin.
@@ -141,7 +137,7 @@ async fn try_rule(tx: &mut ReadTx<'_>, rule: TrialRule) -> TrialVerdict {
     let is_called_by_changes = matches!(rule, TrialRule::DeadLettering | TrialRule::Recovery);
     verdict.unwrap_or_else(|error| match error.status() {
         ExitStatus::Failed | ExitStatus::Schema if is_called_by_changes => {
-            TrialVerdict::Disproved(error.message_with_causes())
+            TrialVerdict::Disproved(format!("the service {}", error.message_with_causes()))
         }
         _ => TrialVerdict::NotTried,
     })
