@@ -123,7 +123,13 @@ async fn a_failed_trial_refuses_only_the_changes_that_rely_on_its_rule(db: TestD
 
     let row = db.insert(Row::outbox()).await.to_string();
     for args in [
-        &["dlq", "retry-by-service", &letter, "--allow-unknown-schema"][..],
+        &[
+            "dlq",
+            "retry-by-service",
+            &letter,
+            "--allow-unknown-schema",
+            "--allow-unknown-order",
+        ][..],
         &["dlq", "hold", &letter],
         &["park", &row],
         &["promote", &row, "--generation=1"],
@@ -136,7 +142,10 @@ async fn a_failed_trial_refuses_only_the_changes_that_rely_on_its_rule(db: TestD
 async fn a_stored_plan_is_not_applied_after_its_rule_has_changed(db: TestDatabase) {
     let letter = DeadLetter::outbox_since_0_2624();
     let letter = db.insert(letter).await.to_string();
-    let plan = change(&db, &["replay", &letter, "--plan-only", "-o", "json"]).run();
+    let plan = run(
+        &db,
+        &format!("replay {letter} --plan-only --reason r -o json"),
+    );
     let plan = plan.expect_status(0).json()["summary"]["operation_id"].clone();
 
     db.execute(BREAK_RECOVERY).await;

@@ -111,13 +111,11 @@ pub const TWELFTH: Recorded = Recorded {
         in_outbox: 0,
     },
     rows: (2142, 644),
+    // The service has attempted the replayed message since, so its changes can't be undone.
     reversals: &[
         ("01a2f73b-a064-7b25-8c25-013d6039c156", 1, (2142, 644)),
-        ("01a2f73b-3c5f-70e2-bc2e-90682f9474fb", 1, (2141, 644)),
-        ("01a2f73b-3b45-70b7-b8e5-899424f6691e", 1, (2142, 643)),
-        ("01a2f726-d8d6-7fb4-9615-cea1183af034", 1, (2142, 643)),
-        ("01a2f73b-8b8b-72f6-9966-aae2240677e5", 5, (2142, 648)),
-        ("01a2f73b-86a2-7268-9ad2-3ec6f9466f0e", 42, (2142, 648)),
-        ("01a2f73b-3f7f-73b6-83b6-659d4fbc3e4e", 10, (2142, 648)),
+        ("01a2f73b-8b8b-72f6-9966-aae2240677e5", 5, (2142, 649)),
+        ("01a2f73b-86a2-7268-9ad2-3ec6f9466f0e", 42, (2142, 649)),
+        ("01a2f73b-3f7f-73b6-83b6-659d4fbc3e4e", 10, (2142, 649)),
     ],
 };

@@ -143,8 +143,10 @@ could_run_again($letter) :=
 
 was_requeued_by_service($letter) := $letter.last_recovery_at IS NOT NULL AND NOT says_not_requeued($letter);
 
--- The service leaves a note if it has declined a recovery, or a requeued message didn't run.
-says_not_requeued($letter) := (notes_without_remarks($letter) ~ 'recovery (did not complete|cannot re-enter)') IS TRUE;
+-- The service leaves a note if it has declined a recovery, or a requeued message didn't run. The last
+-- wording is that of the stand-alone schema.
+says_not_requeued($letter) :=
+    (notes_without_remarks($letter) ~ 'recovery (did not complete|cannot re-enter)|is not in the event store') IS TRUE;
 
 -- The service marks some dead letters as recovered although their messages never ran. Maintenance does that if the
 -- stream is gone (facts §1.17), and the recovery worker if the message's subsystem is switched off. An application can
