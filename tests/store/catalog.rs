@@ -256,7 +256,8 @@ async fn a_fixture_has_the_functions_of_its_era(db: TestDatabase) {
         for function in functions.as_array().unwrap() {
             let text = |key: &str| function[key].as_str().unwrap().to_owned();
             let name = text("name");
-            if !reached.contains(&name) {
+            // whizbang only looks at the claims, and never calls one.
+            if !reached.contains(&name) || name.starts_with("claim_") {
                 continue;
             }
 

@@ -335,7 +335,8 @@ async fn an_event_waits_a_while_for_its_predecessor(db: TestDatabase) {
     assert_eq!(scene.select(&waiting_with_reason(32)).await, [1]);
     assert_eq!(scene.select(&waiting_with_reason(30)).await, [2]);
 
-    let end_wait = "UPDATE wh_inbox SET received_at = received_at - interval '2 hours'";
+    let end_wait = "UPDATE wh_inbox SET received_at = received_at - interval '2 hours';
+                    UPDATE wh_inbox_state SET received_at = received_at - interval '2 hours'";
     scene.db.execute(end_wait).await;
     assert_eq!(scene.fetch(WorkTable::Inbox).await, [1, 2]);
 }

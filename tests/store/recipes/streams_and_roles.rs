@@ -6,6 +6,7 @@ use uuid::Uuid;
 
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::housekeeping;
 use crate::support::library::ORIGIN;
 use crate::support::row::{Row, time};
@@ -150,10 +151,12 @@ async fn triggers_fill_collective_versions_and_clear_unflagged_cursors(db: TestD
         scene.insert_item(perspective, event).await;
     }
 
+    // From 0.8901 on, the store itself gives every item its version.
+    let ordinary = (scene.db.era() >= Era::V0_8901).then_some(2);
     let versions = "SELECT stream_version FROM wh_perspective_events ORDER BY event_work_id";
     assert_eq!(
         scene.fetch_rows(versions).await,
-        json!([[2], [null], [null]])
+        json!([[2], [ordinary], [null]])
     );
 
     for status in [2, 34] {
@@ -622,8 +625,8 @@ async fn an_expired_map_is_valid_while_its_members_are_alive(db: TestDatabase) {
     }
 }
 
-/// Recipe 57.
-#[suite::test(quick, each_era(StandAlone, V0_8901))]
+/// Recipe 57. On 0.8901, a live holder also keeps its role while no other instance could take it.
+#[suite::test(quick, era(StandAlone))]
 async fn the_progress_window_keeps_a_role_after_its_lease(db: TestDatabase) {
     let scene = Scene::new(db).await;
     let holder = scene.worker.instance();
