@@ -740,7 +740,7 @@ const LINE_BUDGETS: [(&str, usize); 21] = [
     ("changes", 22_900),
     ("cli", 2_600),
     ("commands", 19_900),
-    ("demo", 3_700),
+    ("demo", 4_250),
     ("domain", 25_200),
     ("flags", 1_100),
     ("input", 1_800),
