@@ -275,11 +275,13 @@ async fn selection_statement(
             stream,
             includes_projections,
         } => {
-            let has_window = tx.rules().has_claim_window(WorkTable::Outbox);
+            let rules = tx.rules();
+            let includes_projections =
+                *includes_projections && rules.has_claim_window(WorkTable::Perspective);
             statement(mode.pick(SELECT_CROWDING, STORE_CROWDING))
                 .param("operation", operation)
-                .param("has_window", has_window)
-                .param("includes_projections", *includes_projections)
+                .param("includes_outbox", rules.has_claim_window(WorkTable::Outbox))
+                .param("includes_projections", includes_projections)
                 .param("stream", *stream)
         }
         MemberSelection::WithFollowers(tails) => {
