@@ -79,13 +79,7 @@ impl OperationApplyArgs {
         context.verify_rules_of(action).await?;
         warn_about_age(context, &operation);
 
-        let is_bound_by_approval =
-            operation.decision.is_some() && operation.glass_broken_at.is_none();
-        let approved_pace = if is_bound_by_approval {
-            pace.require_as_careful_as(&operation.parameters, self.chunk)
-        } else {
-            Ok(())
-        };
+        let approved_pace = self.require_approved_pace(&operation, &pace);
         let needs_approver = operation.awaits || approved_pace.is_err();
         let precondition = if self.change.break_glass {
             canary_choice
@@ -140,6 +134,15 @@ impl OperationApplyArgs {
                 self.run_remaining(context, spec, run).await
             })
             .await
+    }
+
+    /// Fails if an approval binds the operation to a more careful pace.
+    fn require_approved_pace(&self, operation: &OperationProgress, pace: &BulkPace) -> Result<()> {
+        if operation.decision.is_some() && operation.glass_broken_at.is_none() {
+            pace.require_as_careful_as(&operation.parameters, self.chunk)
+        } else {
+            Ok(())
+        }
     }
 
     /// Ends a run in which every remaining item would be skipped.

@@ -12,6 +12,7 @@ use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
 use crate::domain::audit_record::SharedFields;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
+use crate::domain::dead_letter::DeadLetter;
 use crate::domain::effect::Effect;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::no_op::NoOp;
@@ -137,24 +138,6 @@ impl DeadLetterRule for HoldVerb {
 
         let may_end_at_restart =
             self.options.until_deploy && !stays_held && !is_generation_known(tx).await?;
-        let effect = if !self.options.until_deploy {
-            Effect::new(
-                "It stays on hold until an operator decides, even after a deploy.",
-                "They stay on hold until an operator decides, even after a deploy.",
-            )
-        } else if stays_held {
-            Effect::risk(
-                "This service doesn't release held dead letters on deploy, so it stays held until \
-                 an operator or a canary campaign releases it.",
-                "This service doesn't release held dead letters on deploy, so they stay held \
-                 until an operator or a canary campaign releases them.",
-            )
-        } else {
-            Effect::new(
-                "It stays on hold until a new version of the service starts, which releases it.",
-                "They stay on hold until a new version of the service starts, which releases them.",
-            )
-        };
 
         for item in &mut planned {
             let Some(resolved) = &item.facts else {
@@ -166,17 +149,8 @@ impl DeadLetterRule for HoldVerb {
             item.objections
                 .extend(self.object_if_held(resolved, &tx.capabilities().session_role));
 
-            // A restore releases these whatever their disposition (facts §1.17).
-            let awaits_restore = letter.failure_reason == FailureReason::AWAITING_RESTORE;
-            item.effects.push(if awaits_restore {
-                Effect::risk(
-                    "It is on hold, but the service releases it if its stream's archive is restored.",
-                    "They are on hold, but the service releases them if their streams' archives are \
-                     restored.",
-                )
-            } else {
-                effect.clone()
-            });
+            item.effects
+                .push(describe_hold(letter, self.options.until_deploy, stays_held));
             if let Some(newer) = newer.get(&letter.dead_letter_id) {
                 item.effects.push(Effect::risk(
                     format!("Its message is stopped only if its newer dead letter, {newer}, is held too."),
@@ -252,5 +226,34 @@ impl DeadLetterRule for HoldVerb {
             }
         }
         Ok(outcomes)
+    }
+}
+
+/// Says how long a hold lasts. `stays_held` is whether the service's sweep skips held dead letters.
+fn describe_hold(letter: &DeadLetter, until_deploy: bool, stays_held: bool) -> Effect {
+    if letter.failure_reason == FailureReason::AWAITING_RESTORE {
+        // A restore releases these whatever their disposition (facts §1.17).
+        Effect::risk(
+            "It is on hold, but the service releases it if its stream's archive is restored.",
+            "They are on hold, but the service releases them if their streams' archives are \
+             restored.",
+        )
+    } else if !until_deploy {
+        Effect::new(
+            "It stays on hold until an operator decides, even after a deploy.",
+            "They stay on hold until an operator decides, even after a deploy.",
+        )
+    } else if stays_held {
+        Effect::risk(
+            "This service doesn't release held dead letters on deploy, so it stays held until \
+             an operator or a canary campaign releases it.",
+            "This service doesn't release held dead letters on deploy, so they stay held \
+             until an operator or a canary campaign releases them.",
+        )
+    } else {
+        Effect::new(
+            "It stays on hold until a new version of the service starts, which releases it.",
+            "They stay on hold until a new version of the service starts, which releases them.",
+        )
     }
 }
