@@ -387,6 +387,113 @@ async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
+/// Creates a function that runs whenever a row is added to the outbox, as a replay does.
+async fn run_on_store(db: &TestDatabase, body: &str) {
+    db.execute(&format!(
+        "CREATE FUNCTION on_store() RETURNS trigger LANGUAGE plpgsql
+             AS $$ BEGIN {body}; RETURN NULL; END $$;
+         CREATE TRIGGER on_store AFTER INSERT ON wh_outbox EXECUTE FUNCTION on_store()"
+    ))
+    .await;
+}
+
+/// Lists the privileges other than SELECT that a role has on the service's tables and functions
+/// with these names.
+async fn list_granted(db: &TestDatabase, role: &str, names: &str) -> Vec<String> {
+    db.scalar(&format!(
+        "SELECT ARRAY(
+             SELECT privilege_type || ' ' || name
+             FROM (SELECT grantee, privilege_type, table_name
+                   FROM information_schema.table_privileges
+                   UNION ALL
+                   SELECT grantee, privilege_type, routine_name
+                   FROM information_schema.routine_privileges) AS p (grantee, privilege_type, name)
+             WHERE grantee = '{role}' AND privilege_type <> 'SELECT' AND name ~ '{names}'
+             ORDER BY name, privilege_type)"
+    ))
+    .await
+}
+
+#[suite::test(quick, era(StandAlone))]
+async fn comments_and_strings_neither_hide_nor_add_a_privilege(db: TestDatabase) {
+    db.execute(
+        "CREATE TABLE wh_x_counted (id int PRIMARY KEY);
+         CREATE TABLE wh_x_locked (note text);
+         CREATE TABLE wh_x_mentioned ();
+         CREATE FUNCTION wh_x_called() RETURNS int LANGUAGE sql AS 'SELECT 1';
+         CREATE FUNCTION wh_x_uncalled() RETURNS int LANGUAGE sql AS 'SELECT 1'",
+    )
+    .await;
+    let body = "
+        INSERT INTO wh_x_counted -- It's counted once; don't DELETE FROM wh_x_mentioned.
+        VALUES (1) /* Not wh_x_uncalled(); */ ON CONFLICT (id) DO UPDATE SET id = 1;
+        PERFORM FROM wh_x_locked WHERE note IN (';', '--', wh_x_called()::text) FOR SHARE";
+    run_on_store(&db, body).await;
+
+    let (role, url) = create_granted_role(&db, &[]).await;
+    let expected = [
+        "EXECUTE wh_x_called",
+        "INSERT wh_x_counted",
+        "UPDATE wh_x_counted",
+        "UPDATE wh_x_locked",
+    ];
+    assert_eq!(list_granted(&db, &role, "^wh_x_").await, expected);
+
+    let letter = db.insert(DeadLetter::outbox_since_0_2624()).await;
+    let replay = ["replay", "--allow-out-of-order", &letter.to_string()];
+    change_as(&db, &url, &replay).expect_status(0);
+}
+
+#[suite::test(quick, era(StandAlone))]
+async fn the_grants_leave_out_the_branches_that_no_replay_takes(db: TestDatabase) {
+    db.execute(
+        "CREATE TABLE wh_x_archive ();
+         CREATE FUNCTION _wh_start_new_generations() RETURNS void LANGUAGE sql
+             AS 'DELETE FROM wh_x_archive';
+         CREATE FUNCTION _wh_touch_sealed_epochs() RETURNS void LANGUAGE sql
+             AS 'UPDATE wh_settings SET setting_value = setting_value'",
+    )
+    .await;
+    let body = "PERFORM _wh_start_new_generations(), _wh_touch_sealed_epochs() WHERE random() > 1";
+    run_on_store(&db, body).await;
+
+    let (role, url) = create_granted_role(&db, &[]).await;
+    let granted = list_granted(&db, &role, "^(wh_x_archive|wh_settings)$").await;
+    assert_eq!(granted, [""; 0]);
+
+    let letter = db.insert(DeadLetter::outbox_since_0_2624()).await;
+    let replay = ["replay", "--allow-out-of-order", &letter.to_string()];
+    change_as(&db, &url, &replay).expect_status(0);
+}
+
+#[suite::test(quick, era(V0_4521))]
+async fn an_operator_may_call_the_fetch_that_the_workers_use(db: TestDatabase) {
+    for fetch in ["fetch_outbox_batch", "fetch_outbox_batch_in_stream_order"] {
+        db.execute(&format!(
+            "DROP FUNCTION IF EXISTS {fetch};
+             CREATE FUNCTION {fetch}() RETURNS int LANGUAGE sql AS 'SELECT 1'"
+        ))
+        .await;
+
+        let (operator, _) = create_granted_role(&db, &[]).await;
+        let granted = list_granted(&db, &operator, "^fetch_outbox").await;
+        assert_eq!(granted, [format!("EXECUTE {fetch}")]);
+    }
+
+    let (reader, _) = create_granted_role(&db, &["--read-only"]).await;
+    assert_eq!(list_granted(&db, &reader, "^fetch_outbox").await, [""; 0]);
+}
+
+#[suite::test(each_era(V0_962, StandAlone))]
+async fn every_kind_of_role_can_read_the_recorded_versions(db: TestDatabase) {
+    for kind in ["", "--read-only", "--approver", "--requester", "--runner"] {
+        let (role, _) = create_granted_role(&db, &Vec::from_iter(kind.split_whitespace())).await;
+        let can_read =
+            format!("SELECT has_table_privilege('{role}', 'wh_schema_versions', 'SELECT')");
+        assert!(db.scalar::<bool>(&can_read).await, "{kind}");
+    }
+}
+
 #[suite::test]
 async fn an_operator_can_repair_sagas() {
     let (db, to_undo) = database_with_checkout("PAID").await;

@@ -35,13 +35,14 @@ use crate::domain::stream_hold::{ASIDE_HOLD_INSTANCE, HOLD_INSTANCE};
 use crate::domain::work_row::{MAX_IDLE_WAIT, MIN_IDLE_PRIORITY};
 use crate::store::postgres::sql_text::{replace_parameters, strip_comments};
 
-const FILES: [&str; 10] = [
+const FILES: [&str; 11] = [
     include_str!("macros/audit.sql"),
     include_str!("macros/dead_letters.sql"),
     include_str!("macros/filters.sql"),
     include_str!("macros/messages.sql"),
     include_str!("macros/order.sql"),
     include_str!("macros/postponements.sql"),
+    include_str!("macros/privileges.sql"),
     include_str!("macros/sagas.sql"),
     include_str!("macros/states.sql"),
     include_str!("macros/waits.sql"),

@@ -31,7 +31,10 @@ WHERE id = $1::uuid
 
 [[invariant]]
 name = "charged-twice"
-query = "SELECT trip AS saga_id FROM billing.ledger GROUP BY trip HAVING count(*) > 1"
+query = """
+SELECT trip AS saga_id FROM -- One row for each charge, not from billing.cards.
+billing.ledger GROUP BY trip HAVING count(*) > 1
+"""
 "#;
 
 /// Creates a database with a stuck saga behind a view, whose tables and function are in another

@@ -1,51 +1,28 @@
--- Lists the privileges that configured SQL needs, in the columns of needed.sql. It finds the objects by their names in
--- the text, because a role that lacks the privileges can't have the server analyze the statements.
+-- Lists the privileges that configured SQL needs, in the columns of needed.sql.
 WITH RECURSIVE object AS (
-    -- Every relation and function, with a regular expression for its name in SQL. The service's schema is on the search
-    -- path, so its qualifier is optional. Special characters in a name match any character.
-    SELECT o.*, n.nspname::text AS schema,
-           '("?' || regexp_replace(n.nspname, '\W', '.', 'g') || '"?\.)'
-           || CASE WHEN n.nspname = $service THEN '?' ELSE '' END
-           || '"?' || regexp_replace(o.name, '\W', '.', 'g') || '\M"?' AS pattern
+    SELECT o.*, n.nspname::text AS schema
     FROM (
-        SELECT c.oid, c.relnamespace AS namespace, c.relname::text AS name, NULL AS source,
+        SELECT c.oid, c.relnamespace AS namespace, c.relname::text AS name,
                CASE c.relkind WHEN 'S' THEN 'sequence' ELSE 'table' END AS kind
         FROM pg_class AS c WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f', 'S')
         UNION ALL
-        -- What a SECURITY DEFINER function does needs no privileges of the caller.
-        SELECT p.oid, p.pronamespace, p.proname::text, CASE WHEN p.prosecdef THEN '' ELSE p.prosrc END, 'function'
-        FROM pg_proc AS p WHERE p.prokind = 'f'
+        SELECT p.oid, p.pronamespace, p.proname::text, 'function' FROM pg_proc AS p WHERE p.prokind = 'f'
     ) AS o
     JOIN pg_namespace AS n ON n.oid = o.namespace
     WHERE n.nspname NOT LIKE 'pg\_%' AND n.nspname <> 'information_schema'
-), code AS (
-    -- The configured statements, and the source of every function that they lead to, which runs with the caller's
-    -- rights. Here and below, a CASE tries strpos before the slow regular expression.
-    SELECT given.verb, NULL::oid AS function, given.source COLLATE "C"
+), used AS (
+    -- The configured statements, what they use, and what the functions among that use in turn.
+    SELECT given.verb, NULL::oid AS oid, NULL AS kind, NULL AS privilege, given.source COLLATE "C"
     FROM unnest($verbs::text[], $statements::text[]) AS given (verb, source)
     UNION
-    SELECT code.verb, f.oid, f.source COLLATE "C"
-    FROM code JOIN object AS f ON f.kind = 'function'
-    WHERE CASE WHEN strpos(lower(code.source), lower(f.name)) > 0
-               THEN code.source ~* ('(^|[^\w."])' || f.pattern || '\s*\(') END
-), used AS (
-    -- The code needs a privilege if the name of a relation stands between these two patterns. \x3b is a semicolon.
-    SELECT code.verb, o.oid, o.kind, way.privilege
-    FROM code
-    JOIN object AS o ON o.kind <> 'function' AND strpos(lower(code.source), lower(o.name)) > 0
-    JOIN (VALUES
-        ('SELECT', '(\m(from|join|using|table|into|update)\s+|,\s*)(only\s+)?', '(?!\.)'),
-        ('INSERT', '\minsert\s+into\s+', ''),
-        ('UPDATE', '\minsert\s+into\s+', '((?!\minsert\s).)*\mdo\s+update\M'),
-        ('UPDATE', '\mupdate\s+(only\s+)?', ''),
-        ('UPDATE', '\m(from|join)\s+', '[^\x3b]*\mfor\s+(no\s+key\s+)?(key\s+)?(update|share)\M'),
-        ('DELETE', '\mdelete\s+from\s+(only\s+)?', ''),
-        ('USAGE', '\mnextval\s*\(\s*.', '')
-    ) AS way (privilege, before, after) ON (o.kind = 'sequence') = (way.privilege = 'USAGE')
-    WHERE CASE WHEN strpos(lower(code.source), lower(o.name)) > 0
-               THEN code.source ~* (way.before || o.pattern || way.after) END
-    UNION
-    SELECT code.verb, code.function, 'function', 'EXECUTE' FROM code WHERE code.function IS NOT NULL
+    -- What a SECURITY DEFINER function does needs no privileges of the caller.
+    SELECT code.verb, o.oid, o.kind, found.privilege,
+           (SELECT p.prosrc FROM pg_proc AS p WHERE o.kind = 'function' AND p.oid = o.oid AND NOT p.prosecdef)
+    FROM used AS code
+    CROSS JOIN LATERAL privileges_used_by(code.source) AS found
+    -- The service's schema is on the search path.
+    JOIN object AS o ON o.name = found.name AND o.schema = coalesce(found.schema, $service)
+     AND o.kind = CASE found.privilege WHEN 'EXECUTE' THEN 'function' WHEN 'USAGE' THEN 'sequence' ELSE 'table' END
 ), needed AS (
     SELECT used.verb, o.*, used.privilege FROM used JOIN object AS o ON o.oid = used.oid AND o.kind = used.kind
     UNION

@@ -56,6 +56,22 @@ const WORK_TABLES: [&str; 4] = [
 ];
 /// The functions that decide which instances are alive (facts §1.7).
 const LIVENESS_FUNCTIONS: [&str; 2] = [LIVENESS_FUNCTION, "wh_live_instance_ids"];
+/// The functions that put a dead letter's message back into its queue.
+const RECOVERY_FUNCTIONS: [&str; 3] = [
+    "recover_dead_letter",
+    "wh_recover_dead_letter",
+    "store_inbox_messages",
+];
+/// Functions that a replay's store call leads to, but that have nothing to do for it. They get
+/// EXECUTE, which the server checks even for a call that it skips, but not what their bodies need.
+const IDLE_FUNCTIONS: [&str; 3] = [
+    // This reopens an archived stream, whose events a replay refuses.
+    "_wh_start_new_generations",
+    // These handle events that have a commit sequence or another origin. A replay stores only the
+    // service's own events, which are stamped after the commit.
+    "_wh_touch_sealed_epochs",
+    "_wh_track_unsequenced_digest",
+];
 /// Verbs that update work rows in place.
 const WORK_VERBS: [&str; 4] = ["park", "unpark", "retry", "release"];
 /// Verbs that change dead letters without moving them to a work table.
@@ -102,6 +118,9 @@ pub const RUN: &str = "runner";
 /// The verb for sending the notifications that the service's functions queue during a change.
 /// Without its privileges, the service sends them a little later.
 pub const RING: &str = "ring";
+
+/// The verb for trying the service's functions in a transaction that is rolled back.
+pub const TRIAL: &str = "trial";
 
 /// A job that a database role can be set up for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -159,7 +178,6 @@ impl RolePurpose {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct RequiredPrivilege {
     verb: &'static str,
-    kind: &'static str,
     name: &'static str,
     privilege: &'static str,
 }
@@ -172,13 +190,13 @@ impl RequiredPrivileges {
     ///
     /// It excludes what called functions need in turn. No verb needs direct write access to the
     /// audit log.
-    fn for_schema(_capabilities: &Capabilities) -> Self {
+    fn for_schema(capabilities: &Capabilities) -> Self {
         let mut required = Self::default();
         required.add_service_tables();
         required.add_service_functions();
         required.add_operator_tables();
         required.add_operator_functions();
-
+        required.add_trial(capabilities);
         required
     }
 
@@ -250,23 +268,31 @@ impl RequiredPrivileges {
         self.add_functions("promote", &[GIVE_UP, SCHEDULE]);
 
         self.add_functions("retry", &["compute_partition"]);
-        self.add_functions(
-            "replay",
-            &[
-                "compute_partition",
-                GIVE_UP,
-                SCHEDULE,
-                "recover_dead_letter",
-                "wh_recover_dead_letter",
-                "store_inbox_messages",
-            ],
-        );
+        self.add_functions("replay", &["compute_partition", GIVE_UP, SCHEDULE]);
+        self.add_functions("replay", &RECOVERY_FUNCTIONS);
         self.add_functions("edit", &["compute_partition", GIVE_UP]);
         self.add_functions("hold", &[HOLD]);
         self.add_functions("give-up", &[GIVE_UP]);
         self.add_functions("unhold", &[SCHEDULE]);
         self.add_functions("retry-by-service", &[SCHEDULE]);
         self.add_functions("release-cohort", &[RELEASE_FUNCTION]);
+    }
+
+    fn add_trial(&mut self, capabilities: &Capabilities) {
+        const ORDERED_FETCH: &str = "fetch_outbox_batch_in_stream_order";
+
+        // The older fetch remains beside the newer one, but the workers no longer call it.
+        let fetch = if capabilities.has_function(ORDERED_FETCH) {
+            ORDERED_FETCH
+        } else {
+            "fetch_outbox_batch"
+        };
+
+        for name in WORK_TABLES {
+            self.add_table(TRIAL, name, &["INSERT", "UPDATE"]);
+        }
+        self.add_functions(TRIAL, &RECOVERY_FUNCTIONS);
+        self.add_functions(TRIAL, &["move_to_dead_letters", fetch]);
     }
 
     fn add_operator_tables(&mut self) {
@@ -338,7 +364,6 @@ impl RequiredPrivileges {
         for &privilege in privileges {
             self.0.insert(RequiredPrivilege {
                 verb,
-                kind: "table",
                 name,
                 privilege,
             });
@@ -349,7 +374,6 @@ impl RequiredPrivileges {
         for &name in names {
             self.0.insert(RequiredPrivilege {
                 verb,
-                kind: "function",
                 name,
                 privilege: "EXECUTE",
             });
@@ -458,8 +482,8 @@ pub async fn fetch_required(
             "erases_old_copies",
             tx.capabilities().has_unused_old_dead_letters(),
         )
+        .param("idle_functions", IDLE_FUNCTIONS.to_vec())
         .param("verbs", required.column(|row| row.verb))
-        .param("kinds", required.column(|row| row.kind))
         .param("names", required.column(|row| row.name))
         .param("privileges", required.column(|row| row.privilege));
     let mut privileges: Vec<Privilege> = tx.fetch_all(error_context, needed).await?;
