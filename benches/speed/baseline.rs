@@ -38,7 +38,7 @@ pub fn run(rows: u64) {
         "{:<36} {:>9} {:>9} {:>7}",
         "median in ms", "this", "baseline", "ratio"
     );
-    for era in ["c", "d", "e"] {
+    for era in super::real_schema::eras_or(&["c", "d", "e"]) {
         let database = bench.fill(era, rows);
         for case in measure::cases(&[]) {
             let program = case.program(&bench, &database, Transport::Socket);

@@ -7,6 +7,8 @@ use tempfile::TempDir;
 use whizbang::testing::server::{ListenMode, LocalServer, OwnedServer, ServerSpec};
 use whizbang::testing::whizbang_schema;
 
+use super::real_schema::{self, DUMP};
+
 const SCHEMA: &str = "orders";
 
 /// A running server. Fields are dropped in this order: the server before its folders.
@@ -19,8 +21,10 @@ pub struct Bench {
 
 pub struct Database {
     pub name: String,
-    /// `c`, `d`, `s` or `e`.
+    /// `c`, `d`, `s`, `e` or `real`.
     pub era: &'static str,
+    /// Whether it has the table `wh_receptor_processing`, which newer releases lack.
+    pub tracks_receptors: bool,
     /// A message that blocks its stream.
     pub message: String,
     /// The stream that `message` blocks.
@@ -88,7 +92,10 @@ impl Bench {
 
     /// The schema of the service, as psql takes it.
     pub fn pgoptions() -> String {
-        format!("-c search_path={SCHEMA}")
+        match &*DUMP {
+            Some(dump) => format!("-c search_path={SCHEMA},{}", dump.schema),
+            None => format!("-c search_path={SCHEMA}"),
+        }
     }
 
     pub fn whizbang(&self, url: &str) -> Command {
@@ -120,9 +127,11 @@ impl Bench {
 
         let subject = self.query(&name, include_str!("../sql/subject.sql"));
         let (message, stream) = subject.split_once(' ').unwrap();
+        let receptors = self.query(&name, "SELECT to_regclass('wh_receptor_processing')");
         Database {
             name,
             era,
+            tracks_receptors: !receptors.is_empty(),
             message: message.to_owned(),
             stream: stream.to_owned(),
         }
@@ -130,8 +139,28 @@ impl Bench {
 
     /// Creates a database of `era` and fills it from the script `data`, scaled by `size`.
     pub fn create(&self, era: &str, name: &str, data: &str, size: &str) {
-        self.create_without_analyzing(era, name, data, size);
+        match &*DUMP {
+            Some(dump) if era == real_schema::ERA => self.restore(&dump.path, name, data, size),
+            _ => self.create_without_analyzing(era, name, data, size),
+        }
         self.run(name, &[("-c", "VACUUM ANALYZE"), ("-c", "CHECKPOINT")]);
+    }
+
+    /// Creates a database from the dump of a real service, and fills it from the script `data`.
+    fn restore(&self, dump: &str, name: &str, data: &str, size: &str) {
+        let create = format!("CREATE DATABASE {name} TEMPLATE template0");
+        self.run("postgres", &[("-c", &create)]);
+        // The dump creates its schema, even if that is `public`.
+        self.run(name, &[("-c", "DROP SCHEMA public"), ("-f", dump)]);
+
+        let root = env!("CARGO_MANIFEST_DIR");
+        let seed = format!("{root}/tests/fixtures/real_schema_seed.sql");
+        let data = format!("{root}/{data}");
+        self.run(name, &[("-f", &seed), ("-c", size), ("-f", &data)]);
+
+        let mut migrate = self.whizbang(&self.url(name));
+        migrate.args(["migrate", "run", "--yes", "--actor=bench", "--reason=bench"]);
+        super::measure::time(&mut migrate).unwrap();
     }
 
     /// Like [`create`](Self::create), but keeps the statistics that the script leaves.

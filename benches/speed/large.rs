@@ -1,5 +1,5 @@
 //! Times the reports on 10,000,000 outbox rows and 1,000,000 dead letters, and complete scans on a
-//! tenth of that. Both use the newest schema.
+//! tenth of that. Both use the stand-alone schema, or a [real one](real_schema).
 //!
 //! `WHIZBANG_BENCH_URL` names a database that is already filled. It is only read.
 
@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::data::Bench;
 use super::measure::{self, median, runs};
-use super::terminal;
+use super::{real_schema, terminal};
 
 const TARGET: Duration = Duration::from_secs(1);
 
@@ -147,7 +147,7 @@ pub fn fill(bench: &Bench, rows: u64) -> String {
     std::env::var("WHIZBANG_BENCH_URL").unwrap_or_else(|_| {
         println!("filling: {rows} outbox rows, {} dead letters", rows / 10);
         bench.create(
-            "e",
+            real_schema::eras_or(&["e"])[0],
             "large",
             "benches/sql/large.sql",
             &format!("SET bench.rows = {rows}"),

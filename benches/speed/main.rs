@@ -1,10 +1,10 @@
 //! Times whole runs of the program against `psql -c` with the best query for the same answer.
 //!
-//! `cargo bench` starts its own server and fills one database per era: C, D and the newest schema,
-//! here called E. Each has only its era's indexes, one live instance and fresh statistics. The
-//! bench first compares the answers and fails if they differ. It then alternates the two programs
-//! and prints ratios of medians. A missed target is reported but still exits with 0, because a
-//! machine's speed varies.
+//! `cargo bench` starts its own server and fills one database per era: `c` for Whizbang 0.1024, `d`
+//! for 0.2603 and `e` for the stand-alone schema. Each has only its era's indexes, one live
+//! instance and fresh statistics. The bench first compares the answers and fails if they differ. It
+//! then alternates the two programs and prints ratios of medians. A missed target is reported but
+//! still exits with 0, because a machine's speed varies.
 //!
 //! `cargo bench -- message overview` measures only commands whose names contain one of the words.
 //! `bulk` measures a large replay (see [`bulk`]); `export` and `groups` read very many dead letters
@@ -17,7 +17,8 @@
 //! `sagas` measures repairs among very many overdue sagas (see [`sagas`]).
 //!
 //! `WHIZBANG_BENCH_ROWS` (1,000,000) sets the number of outbox rows. There are a tenth as many dead
-//! letters and streams.
+//! letters and streams. `WHIZBANG_BENCH_SCHEMA` replaces the eras of the read-only commands by the
+//! schema of a real service (see [`real_schema`]).
 #![allow(clippy::unwrap_used, clippy::print_stdout, missing_docs)]
 
 mod answers;
@@ -30,6 +31,7 @@ mod large;
 mod many;
 mod measure;
 mod outage;
+mod real_schema;
 mod sagas;
 mod tables;
 mod terminal;
@@ -109,9 +111,10 @@ fn reads(words: &[String]) {
         rows / 10
     );
 
-    let databases: Vec<(Database, Database)> = ["c", "d", "e"]
+    let databases: Vec<(Database, Database)> = real_schema::eras_or(&["c", "d", "e"])
+        .iter()
         .map(|era| (bench.fill(era, rows / 10), bench.fill(era, rows)))
-        .into();
+        .collect();
     println!("filled after {:.0} s", started.elapsed().as_secs_f64());
 
     for (_, large) in &databases {

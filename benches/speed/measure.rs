@@ -216,9 +216,9 @@ impl Case {
 
     fn query(&self, database: &Database) -> String {
         let query = self.query[usize::from(database.era != "c")];
-        // The newest schema has no such table.
-        let is_there =
-            |statement: &&str| database.era != "e" || !statement.contains("wh_receptor_processing");
+        let is_there = |statement: &&str| {
+            database.tracks_receptors || !statement.contains("wh_receptor_processing")
+        };
         let query: Vec<&str> = query.split(';').filter(is_there).collect();
 
         query
