@@ -10,6 +10,7 @@ use crate::plans::{Values, values, with_values};
 use crate::queries::{find_query, probe_capabilities};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::outage::{self, HOT_STREAM, ROWS};
+use crate::support::row::Row;
 
 /// The most rows that one step of a plan may handle. An index also has the old versions of rows.
 const LINEAR: u32 = 3 * ROWS;
@@ -181,6 +182,47 @@ async fn the_claim_window_reads_drained_queues_once(db: TestDatabase) {
         let values = values!["places" => 1000, "smallest_window" => 8];
         assert_reads_at_most(&db, LINEAR, &name, values).await;
     }
+}
+
+#[suite::test(quick, each_era(V0_4521, V0_8901))]
+async fn the_claim_window_reads_only_the_start_of_the_outbox(db: TestDatabase) {
+    outage::fill(&db, "hot");
+    let values = values!["places" => 100, "smallest_window" => 8];
+    let name = "claim_window::CONTENTS outbox_queue";
+    assert_reads_at_most(&db, ROWS / 2, name, values).await;
+}
+
+#[suite::test(quick, each_era(StandAlone, V0_8901))]
+async fn a_replay_checks_only_the_positions_of_its_own_messages(db: TestDatabase) {
+    outage::fill(&db, "empty");
+    db.execute(
+        "UPDATE wh_dead_letters AS d SET source_id = w.message_id
+         FROM wh_outbox AS w WHERE w.stream_id = d.stream_id AND w.attempts > 0",
+    )
+    .await;
+
+    let letters = select(&db, &format!("dead_letter_id {OPEN_OUTBOX_LETTERS}")).await;
+    let values = values!["dead_letters" => letters];
+    avoid_sorting(&db).await;
+    assert_reads_at_most(&db, ROWS / 5, "recovery::POSITION_TAKEN", values).await;
+}
+
+/// A result would make the command go through the same rows again, in search of their history.
+#[suite::test(quick, era(V0_4521))]
+async fn rows_without_a_back_off_or_a_history_end_the_test_of_the_limit(db: TestDatabase) {
+    let row = Row::outbox().failed("boom").attempts(12);
+    let id = db.insert(row).await;
+    db.execute("UPDATE wh_outbox SET scheduled_for = 'infinity'")
+        .await;
+
+    let query = find_query("retry_ends::PAST_LIMIT_OUTBOX");
+    let sql = query.sql_for(&probe_capabilities(&db).await, None);
+    let sql = with_values(&db, &sql, values!["last_try" => 10]).await;
+    let count = format!("SELECT count(*) FROM ({sql}) AS answer");
+    assert_eq!(db.scalar::<i64>(&count).await, 0);
+
+    record(&db, "park", &format!("'{id}', NULL")).await;
+    assert_eq!(db.scalar::<i64>(&count).await, 1);
 }
 
 #[suite::test(quick, era(V0_4521))]

@@ -22,11 +22,18 @@ queries! {
 }
 
 /// Tells whether a row that has failed more often than the limit allows disproves it. There is no
-/// result without such a row. Above five attempts, an index of the service covers this.
+/// result unless such a row is in a back-off or in the audit log, because [`WAS_PAST_LIMIT`] can't
+/// find another. Above five attempts, an index of the service covers this.
 const PAST_LIMIT: &str = "
     SELECT EXISTS (SELECT FROM unprocessed AS w
                    WHERE is_retried_past_limit(w, w.message_id, w.tries, $last_try))
-    WHERE EXISTS (SELECT FROM unprocessed AS w WHERE w.tries > $last_try::bigint AND has_failed(w))";
+    WHERE EXISTS (
+        SELECT FROM unprocessed AS w
+        WHERE w.tries > $last_try::bigint AND CASE WHEN has_failed(w) THEN
+            is_backing_off(w)
+            OR EXISTS (SELECT FROM readable_items AS i WHERE i.message_id = w.message_id OFFSET 0)
+        END
+    )";
 
 /// Finds a row that disproved the limit until a park or a retry replaced its back-off. This takes
 /// much longer to plan.

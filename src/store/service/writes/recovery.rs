@@ -198,7 +198,9 @@ async fn verify(
         && tx
             .capabilities()
             .has_column("wh_outbox", "emission_position");
-    let positions = statement_if(has_positions, POSITION_TAKEN).param("dead_letters", &letters);
+    let positions = statement_if(has_positions, POSITION_TAKEN)
+        .param("dead_letters", &letters)
+        .in_index_order();
     let links = match table {
         WorkTable::Outbox => statement(LINK_DEVIATIONS_OUTBOX).param("dead_letters", letters),
         WorkTable::Inbox => {

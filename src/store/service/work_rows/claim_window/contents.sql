@@ -6,10 +6,12 @@ WITH seen AS MATERIALIZED (
         SELECT r.id, r.stream_id, r.perspective_name, r.place, r.urgency,
                greatest(r.created_at, r.scheduled_for) AS due_since
         FROM {table} AS r
-        WHERE r.wants_place AND EXISTS (SELECT FROM {table} AS b WHERE b.scheduled_for > now())
-        ORDER BY r.urgency, r.place
+        WHERE r.wants_place
+        ORDER BY r.index_prefix, r.urgency, r.place
         LIMIT $places
     ) AS r
+    -- Below the limit, this wouldn't keep a parallel plan from starting its workers.
+    WHERE EXISTS (SELECT FROM {table} AS b WHERE b.scheduled_for > now())
 ), head AS MATERIALIZED (
     -- With the statistics of a drained queue, a lookup for each lane would read all scheduled rows each time.
     SELECT DISTINCT ON (b.stream_id, b.perspective_name) b.stream_id, b.perspective_name, b.place, has_long_wait(b) AS is_lasting
