@@ -90,7 +90,7 @@ SELECT CASE WHEN is_audit_log THEN 'audit' ELSE 'read' END, 'table', schema, for
        has_table_privilege(oid, 'SELECT'), format('%I.%I', schema, name)
 FROM relation WHERE NOT is_sequence
 UNION ALL
--- A service that was upgraded from era B may have left copies of its dead letters in public. Several checks read them.
+-- A service that was upgraded to 0.1024.0 may have left copies of its dead letters in public. Several checks read them.
 SELECT 'read', 'table', 'public', 'public.wh_dead_letters', 'SELECT', has_table_privilege(oid, 'SELECT'),
        'public.wh_dead_letters'
 FROM pg_class
