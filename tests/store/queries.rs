@@ -158,9 +158,7 @@ async fn every_query_prepares_on_every_era_that_has_what_it_needs() {
         // No fixture has these, so one database gets them.
         if era == Era::V0_1024 {
             db.execute(&format!(
-                "CREATE FUNCTION {SCHEMA}.wh_instance_is_live(uuid) RETURNS boolean
-                   LANGUAGE sql AS 'SELECT true';
-                 CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters)"
+                "CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters)"
             ))
             .await;
             db.execute(include_str!("../fixtures/bulk_runs.sql")).await;

@@ -162,10 +162,7 @@ pub async fn run(
         return Err(prompt::confirmation_required_error(change.action()));
     }
 
-    // A runner makes its own trial, with its own role.
-    if !matches!(mode, RunMode::Submit) {
-        context.verify_rules_of(verb.action()).await?;
-    }
+    context.verify_rules_of(verb.action()).await?;
 
     change.survey = FilterSurvey::take(
         context,

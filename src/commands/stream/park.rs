@@ -111,7 +111,7 @@ fn say_what_waits(console: &mut Console, holds_stream: HoldRule) {
         );
     } else {
         console.warn(
-            "the stream isn't paused, because this service may send new messages past parked ones",
+            "the stream isn't paused, because this service may let new messages pass parked ones",
         );
     }
 }

@@ -196,7 +196,7 @@ pub enum HoldRule {
     AnyFutureTime,
     /// Only a row that has the failed bit, and whose time isn't `infinity`.
     FailedAndFinite,
-    /// A trial has disproved the rule of the service's release.
+    /// The rule is only assumed, and a trial has disproved it or isn't allowed.
     Unknown,
 }
 

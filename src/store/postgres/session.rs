@@ -381,7 +381,7 @@ impl Store {
         let (now, backend, mut capabilities) = self.probe_or_reconnect(begin, schema).await?;
         capabilities.has_partial_view = self.partial_view && access == TxAccess::Read;
         capabilities.configured_limits = self.attempt_limits;
-        if self.trial_memory.has_disproved(TrialRule::StreamHold) {
+        if self.trial_memory.doubts(TrialRule::StreamHold) {
             capabilities.rules.holds_stream = HoldRule::Unknown;
         }
         self.on_standby = capabilities.is_standby;

@@ -15,6 +15,9 @@ pub(in crate::store) struct TrialFindings {
     /// `None` until a change has read it.
     pub version: Option<ServiceVersion>,
     pub results: TrialResults,
+    /// Whether the rules are assumed, and this session may not try them. A requester's preview is
+    /// such a case, and its runner doesn't repeat the warnings.
+    pub is_unverified: bool,
     /// Whether changes are allowed although a rule is disproved.
     pub is_overridden: bool,
     /// Whether the operator has been told that the rules are only assumed.
@@ -30,11 +33,11 @@ impl TrialMemory {
         self.lock().results.contains_key(&rule)
     }
 
-    pub fn has_disproved(&self, rule: TrialRule) -> bool {
-        matches!(
-            self.lock().results.get(&rule),
-            Some(TrialVerdict::Disproved(_))
-        )
+    /// Whether a change must not promise what follows from this rule.
+    pub fn doubts(&self, rule: TrialRule) -> bool {
+        let findings = self.lock();
+        let verdict = findings.results.get(&rule);
+        findings.is_unverified || matches!(verdict, Some(TrialVerdict::Disproved(_)))
     }
 
     /// Returns the service's version once, if its rules are only assumed.

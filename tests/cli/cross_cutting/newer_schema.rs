@@ -274,7 +274,7 @@ async fn a_park_works_but_promises_nothing_that_the_trial_has_disproved(db: Test
 }
 
 #[suite::test(era(StandAlone))]
-async fn doctor_claims_nothing_that_a_reader_cannot_try(db: TestDatabase) {
+async fn a_reader_is_promised_nothing_that_it_cannot_try(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     let grants = run(&db, &format!("migrate grants --read-only --role {role}"));
     db.psql(&grants.expect_status(0).stdout).expect_status(0);
@@ -284,4 +284,12 @@ async fn doctor_claims_nothing_that_a_reader_cannot_try(db: TestDatabase) {
 
     output.assert_stdout_contains("weren't tried");
     assert!(!output.stdout.contains("confirmed"), "{}", output.stdout);
+
+    let head = insert_stream(&db, Row::outbox()).await;
+    let park = ["park", &head, "--dry-run", "--database-url", &url];
+    let park = Whizbang::without_database().args(park);
+    park.run().assert_stderr_contains("it blocks its stream");
+
+    record_version(&db, "0.9500.0").await;
+    park.run().assert_stderr_contains("can't confirm");
 }

@@ -184,10 +184,10 @@ impl StreamQueues {
                 Some(false) => return Some(not_blocking_warning()),
                 None => {
                     return Some(Warning::new(
-                        "Later messages may run before it, because this service doesn't hold a \
-                         stream as whizbang expects.",
-                        "Later messages may run before them, because this service doesn't hold a \
-                         stream as whizbang expects.",
+                        "Later messages may run before it, because whizbang can't confirm what \
+                             holds a stream on this release.",
+                        "Later messages may run before them, because whizbang can't confirm what \
+                             holds a stream on this release.",
                     ));
                 }
             },

@@ -71,7 +71,11 @@ async fn verify_rules(
         None => version::fetch(tx).await?,
     };
     memory.lock().version = Some(version.clone());
-    if !tx.capabilities().needs_trial(&version) || !can_try(tx) {
+    if !tx.capabilities().needs_trial(&version) {
+        return Ok(());
+    }
+    if !can_try(tx) {
+        memory.lock().is_unverified = version.has_assumed_rules();
         return Ok(());
     }
 
@@ -98,7 +102,9 @@ fn disproved_error(problem: &str) -> Error {
     Error::schema(format!(
         "the service doesn't behave as this command expects: in a trial, {problem}"
     ))
-    .hint(format!("{doctor} lists the commands that are affected"))
+    .hint(format!(
+        "{doctor} lists the affected commands, if its role may make changes"
+    ))
     .hint("if you know that the difference is harmless, use `--allow-unknown-schema`")
 }
 
