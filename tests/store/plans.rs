@@ -288,7 +288,10 @@ async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
     );
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(
+    quick,
+    each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone, V0_8901)
+)]
 async fn the_oldest_message_is_found_without_reading_every_lease(db: TestDatabase) {
     insert_work_rows(&db).await;
     db.execute(
