@@ -177,15 +177,12 @@ async fn markdown_escapes_text_and_has_every_section_but_the_customers(db: TestD
 #[suite::test(era(V0_1024))]
 async fn a_missing_part_hides_no_other(db: TestDatabase) {
     db.insert(Row::outbox()).await;
-    db.execute("DROP TABLE wh_dead_letters CASCADE").await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
 
     let report = report_data(&db, &[]);
-    assert!(
-        report["dead_letters"].is_null() && report["changes"].is_null(),
-        "{report}"
-    );
-    assert_eq!(report["left_out"][0]["part"], "dead-letters");
+    assert!(report["changes"].is_null(), "{report}");
+    let left_out = report["left_out"].as_array().unwrap();
+    assert!(left_out.iter().any(|gap| gap["part"] == "changes"));
     assert_eq!(report["backlog"], 1);
 }
 

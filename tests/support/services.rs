@@ -15,7 +15,8 @@ pub async fn add_billing_service(db: &TestDatabase) {
                  EXECUTE format('CREATE TABLE {BILLING}.%I (LIKE {SCHEMA}.%I INCLUDING ALL)', name,
                    name);
              END LOOP;
-         END $$"
+         END $$;
+         INSERT INTO {BILLING}.wh_schema_versions SELECT * FROM {SCHEMA}.wh_schema_versions"
     ))
     .await;
 }

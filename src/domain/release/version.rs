@@ -61,8 +61,10 @@ impl VersionKind {
 
 impl ServiceVersion {
     /// `recorded` has every version that has run, the latest first.
-    pub fn new(recorded: &[&str], release: Release) -> Self {
-        let mut kinds = recorded.iter().map(|version| classify(version, release));
+    pub fn new(recorded: &[impl AsRef<str>], release: Release) -> Self {
+        let mut kinds = recorded
+            .iter()
+            .map(|version| classify(version.as_ref(), release));
         let latest = kinds.next().flatten().unwrap_or(VersionKind::Unknown);
         let earlier_newer = kinds.flatten().find(VersionKind::is_newer);
 
@@ -171,7 +173,8 @@ mod tests {
     #[test]
     fn an_older_instance_that_starts_last_does_not_hide_a_newer_release() {
         let release = Release::of_version(NEWEST_KNOWN).unwrap();
-        let is_assumed = |recorded| ServiceVersion::new(recorded, release).has_assumed_rules();
+        let is_assumed =
+            |recorded: &[&str]| ServiceVersion::new(recorded, release).has_assumed_rules();
 
         assert!(is_assumed(&["0.8901.0", "unknown", "1.0.0"]));
         assert!(!is_assumed(&["0.8901.0", "0.8000.0-alpha.1", "0.4521.0"]));

@@ -4,7 +4,9 @@
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::session::Store;
+use crate::store::postgres::sql_text::strip_comments;
 use crate::store::postgres::statement::statement;
+use crate::store::service::schema::version;
 
 queries! {
     // Leaves the marks in a setting for the probe, with which it shares a round trip. The table may
@@ -57,10 +59,11 @@ impl Store {
             .ok()
             .flatten()
             .map(str::to_owned);
-        let read_marks = format!("{};", READ_MARKS.text());
-        let (_, _, capabilities) = self
-            .probe_or_reconnect(&read_marks, schema.as_deref())
-            .await?;
+        let read_versions = strip_comments(&version::READ_FOR_PROBE.text());
+        let reads = format!("{};{read_versions};", READ_MARKS.text());
+        let (_, _, capabilities) = self.probe_or_reconnect(&reads, schema.as_deref()).await?;
+        self.trial_memory().lock().is_known_release = capabilities.is_known_release();
+
         Ok(SessionFacts {
             is_requester: capabilities.is_requester,
             service: capabilities.service,

@@ -56,6 +56,8 @@ pub struct Capabilities {
     pub audit_schema: AuditSchema,
     /// The services that are marked as production, if a statement before the probe has read them.
     pub marked_services: Option<Vec<String>>,
+    /// The versions of the library that the service has recorded, under the same condition.
+    pub recorded_versions: Option<Vec<String>>,
     /// This role may insert into the service's outbox.
     pub may_write_queues: bool,
     /// This role may record changes of its own.

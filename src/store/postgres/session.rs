@@ -556,6 +556,7 @@ pub(in crate::store) async fn probe_schema(
     capabilities.is_standby = start.standby;
     capabilities.session_role = start.role;
     capabilities.marked_services = start.marked_services.map(|json| json.0);
+    capabilities.recorded_versions = start.recorded_versions.map(|json| json.0);
 
     let now = Instant::from_unix_micros(start.now);
     let backend = Backend {
@@ -619,4 +620,5 @@ struct TransactionStart {
     standby: bool,
     role: String,
     marked_services: Option<sqlx::types::Json<Vec<String>>>,
+    recorded_versions: Option<sqlx::types::Json<Vec<String>>>,
 }

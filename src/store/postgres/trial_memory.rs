@@ -12,6 +12,8 @@ pub(in crate::store) struct TrialMemory(Arc<Mutex<TrialFindings>>);
 
 #[derive(Debug, Default)]
 pub(in crate::store) struct TrialFindings {
+    /// Whether the first probe has shown that no trial is needed, which saves a transaction.
+    pub is_known_release: bool,
     /// `None` until a change has read it.
     pub version: Option<ServiceVersion>,
     pub results: TrialResults,

@@ -13,16 +13,14 @@ use crate::support::limit;
 use crate::support::row::Row;
 
 /// Columns that some schemas lack, with their types.
-const OPTIONAL_COLUMNS: [(&str, &str, &str); 11] = [
+const OPTIONAL_COLUMNS: [(&str, &str, &str); 9] = [
     ("wh_dead_letters", "stack_id", "bigint"),
-    ("wh_event_store", "commit_sequence", "bigint"),
     ("wh_event_store", "flags", "integer"),
     ("wh_inbox", "priority", "integer"),
     ("wh_message_deduplication", "observation_count", "integer"),
     ("wh_outbox", "coalesce_group", "text"),
     ("wh_outbox", "priority", "integer"),
     ("wh_perspective_events", "failures", "integer"),
-    ("wh_perspective_events", "partition_number", "integer"),
     ("wh_perspective_events", "priority", "integer"),
     ("wh_schema_versions", "application_version", "text"),
 ];

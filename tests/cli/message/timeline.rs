@@ -313,8 +313,8 @@ async fn an_event_shows_its_waiting_and_dead_lettered_projections(db: TestDataba
 async fn a_missing_event_body_is_distinguished_from_a_reaped_one(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::V0_962]);
     let stream = Uuid::now_v7();
-    if db.era() == Era::V0_962 {
-        // On 0.962.0 the body is a NOT NULL column of the event store, so it cannot be missing.
+    if db.era() == Era::V0_502 {
+        // There the body is a NOT NULL column of the event store, so it cannot be missing.
         let event = db
             .insert(Row::stored_event(stream, 1).column("commit_sequence", Value::Null))
             .await;

@@ -158,6 +158,10 @@ async fn add_second_service(db: &TestDatabase) {
          CREATE TABLE billing.wh_event_store (LIKE wh_event_store);",
     )
     .await;
+    if db.era() > Era::V0_962 {
+        db.execute("CREATE TABLE billing.wh_dead_letters (LIKE wh_dead_letters)")
+            .await;
+    }
 }
 
 #[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]

@@ -142,6 +142,7 @@ async fn share_released_database(release: Release) -> TestDatabase {
     db.execute(
         "CREATE SCHEMA billing;
          CREATE TABLE billing.wh_outbox (LIKE orders.wh_outbox);
+         CREATE TABLE billing.wh_dead_letters (LIKE orders.wh_dead_letters);
          CREATE TABLE billing.wh_service_instances (LIKE orders.wh_service_instances)",
     )
     .await;

@@ -3,6 +3,7 @@
 SELECT (extract(epoch FROM pg_catalog.now()) * 1000000)::bigint AS now, pg_catalog.pg_backend_pid() AS pid,
        pg_catalog.pg_is_in_recovery() AS standby, session_user::text AS role,
        nullif(pg_catalog.current_setting('whizbang.marked_services', true), '')::json AS marked_services,
+       nullif(pg_catalog.current_setting('whizbang.versions', true), '')::json AS recorded_versions,
        -- This statement takes the snapshot, which would block the service's vacuum if we fell silent after it.
        pg_catalog.set_config('idle_in_transaction_session_timeout', '15s', true),
        -- The server parses a whole message before it runs any of it, so this can't wait for the other settings, which

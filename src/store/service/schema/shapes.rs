@@ -233,16 +233,11 @@ const NO_OPERATIONS: &str = "
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,
 /// its table, and the columns that statements read.
-const OPTIONAL_SHAPES: [(&str, &str, &str); 13] = [
+const OPTIONAL_SHAPES: [(&str, &str, &str); 12] = [
     (
         "schema_versions",
         "wh_schema_versions",
-        "NULL::int AS id, NULL::text AS library_version, NULL::timestamptz AS applied_at",
-    ),
-    (
-        "service_instances",
-        "wh_service_instances",
-        "NULL::timestamptz AS started_at",
+        "NULL::int AS id, NULL::text AS library_version",
     ),
     (
         "service_config",
@@ -318,7 +313,7 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
         ],
         "wh_perspective_events" => {
             // The count that decides dead-lettering (facts §1.4).
-            let tries = if schema.rules.counts_failures {
+            let tries = if schema.has_column(table, "failures") {
                 "coalesce(failures, attempts)"
             } else {
                 "attempts"

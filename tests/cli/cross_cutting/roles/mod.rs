@@ -152,7 +152,7 @@ async fn doctor_prints_the_grants_that_a_role_lacks_and_no_others() {
 }
 
 #[suite::test]
-async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
+async fn an_unknown_trigger_costs_readers_and_approvers_no_warning() {
     let db = TestDatabase::new(Era::StandAlone).await;
     db.execute(
         "CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
@@ -181,11 +181,7 @@ async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
         .expect_status(0);
 
     for output in [listed, approved] {
-        let warnings = warnings(&output);
-        assert!(
-            matches!(warnings[..], [line] if line.len() <= 100 && line.contains("doctor")),
-            "{warnings:?}"
-        );
+        assert_eq!(warnings(&output), [""; 0]);
     }
 
     assert_eq!(

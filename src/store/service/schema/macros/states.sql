@@ -111,12 +111,14 @@ is_sweepable($letter, $generation) :=
 --
 -- The service leaves such a dead letter in the same state as an operator's hold, so only its note tells them apart. It
 -- stays replaced if it is given up, but is on hold again if an operator has released it and held it since. The plain
--- search spares most holds the regular expression.
+-- search spares most holds the regular expression. The second wording is that of the earliest stand-alone schemas.
 successor_of($letter) :=
     CASE WHEN has_recovery_status($letter, 'held', 'given-up') AND has_operator_decision($letter)
-          AND strpos($letter.operator_notes COLLATE "C", 'dead-lettered again as') > 0
+          AND strpos($letter.operator_notes COLLATE "C", 'dead-lettered again as')
+              + strpos($letter.operator_notes COLLATE "C", 'Superseded by dead letter') > 0
          THEN substring(notes_without_remarks($letter)
-                        FROM '^.*dead-lettered again as ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})'
+                        FROM '^.*(?:dead-lettered again as|Superseded by dead letter) '
+                             || '([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})'
                              || '(?!.*\n' || note_start() || 'hold: )')::uuid
     END;
 

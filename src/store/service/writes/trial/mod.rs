@@ -37,13 +37,17 @@ impl Store {
     /// Does what [`AuditedTx::require_usable_schema`] does, but ahead of the change, so that its
     /// preview promises nothing that the trial disproves.
     pub async fn verify_rules_of(&mut self, action: ChangeAction) -> Result<()> {
-        let schema = self.scope().single_schema()?.map(str::to_owned);
         let memory = self.trial_memory();
+        if memory.lock().is_known_release {
+            return Ok(());
+        }
 
+        let schema = self.scope().single_schema()?.map(str::to_owned);
         let mut tx = self.begin(schema.as_deref(), TxAccess::Write).await?;
         let result = match require_service(&tx.capabilities, schema.as_deref()) {
             Ok(()) => verify_rules(&mut tx, &memory, action).await,
-            Err(error) => Err(error),
+            // The change reports this, and records its failure.
+            Err(_) => Ok(()),
         };
         self.end_read(result).await
     }
@@ -65,6 +69,10 @@ async fn verify_rules(
     memory: &TrialMemory,
     action: ChangeAction,
 ) -> Result<()> {
+    if memory.lock().is_known_release && tx.capabilities().unknown_objects.is_empty() {
+        return Ok(());
+    }
+
     let known_version = memory.lock().version.clone();
     let version = match known_version {
         Some(version) => version,
