@@ -304,7 +304,7 @@ async fn the_oldest_message_is_found_without_reading_every_lease(db: TestDatabas
     let plan = explain_query(&db, find_query("oldest::OLDEST_OUTBOX"), values![]).await;
     assert!(!plan.contains("idx_outbox_instance_lease"), "{plan}");
 
-    // Before era D, no index has the rows without a lease.
+    // Before 0.2350.0, no index has the rows without a lease.
     let scans = usize::from(db.era() < Era::V0_2603);
     assert_eq!(
         plan.matches("Seq Scan on wh_outbox").count(),

@@ -158,7 +158,9 @@ async fn every_query_prepares_on_every_era_that_has_what_it_needs() {
         // No fixture has these, so one database gets them.
         if era == Era::V0_1024 {
             db.execute(&format!(
-                "CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters)"
+                "CREATE FUNCTION {SCHEMA}.fetch_outbox_batch(uuid[], uuid)
+                   RETURNS TABLE (message_id uuid) LANGUAGE sql AS 'SELECT NULL::uuid';
+                 CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters)"
             ))
             .await;
             db.execute(include_str!("../fixtures/bulk_runs.sql")).await;

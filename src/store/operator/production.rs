@@ -6,7 +6,7 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::session::Store;
 use crate::store::postgres::sql_text::strip_comments;
 use crate::store::postgres::statement::statement;
-use crate::store::service::schema::version;
+use crate::store::service::schema::version::READ_FOR_PROBE;
 
 queries! {
     // Leaves the marks in a setting for the probe, with which it shares a round trip. The table may
@@ -59,7 +59,7 @@ impl Store {
             .ok()
             .flatten()
             .map(str::to_owned);
-        let read_versions = strip_comments(&version::READ_FOR_PROBE.text());
+        let read_versions = strip_comments(&READ_FOR_PROBE.text());
         let reads = format!("{};{read_versions};", READ_MARKS.text());
         let (_, _, capabilities) = self.probe_or_reconnect(&reads, schema.as_deref()).await?;
         self.trial_memory().lock().is_known_release = capabilities.is_known_release();

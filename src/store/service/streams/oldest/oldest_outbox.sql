@@ -8,7 +8,8 @@ WITH RECURSIVE ready AS NOT MATERIALIZED (
     SELECT r.message_id, r.created_at AS since
     FROM ready AS r
     WHERE r.scheduled_for IS NULL AND r.instance_id IS NULL
-    ORDER BY since, message_id
+    -- The first column lets the planner take the order from idx_outbox_held_arrival.
+    ORDER BY r.instance_id, since, message_id
     LIMIT 1
 ), older AS NOT MATERIALIZED (
     SELECT * FROM ready AS r WHERE r.created_at <= coalesce((SELECT since FROM oldest_unleased), 'infinity')
