@@ -9,7 +9,7 @@
 //! extrapolated from a sample.
 //!
 //! `WHIZBANG_BENCH_LETTERS` (100,000) sets the number of dead letters. `WHIZBANG_BENCH_ERA` is `e`
-//! (with positions), `c` or `d`. Era E leaves out inbox messages, because the service puts those
+//! (with positions), `c` or `d`. `e` leaves out inbox messages, because the service puts those
 //! back itself.
 
 use std::path::Path;

@@ -57,7 +57,7 @@ enum Subject {
     Stream,
 }
 
-/// One query for era C, and one for later eras, which keep inbox state in a separate table.
+/// One query for 0.1024, and one for later eras, which keep inbox state in a separate table.
 macro_rules! query {
     ($name:literal) => {
         [include_str!(concat!("../sql/", $name, ".sql")); 2]

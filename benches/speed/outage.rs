@@ -1,4 +1,4 @@
-//! Runs the main reads and the bulk changes on the data of an outage, at two sizes, on era S.
+//! Runs the main reads and the bulk changes on the data of an outage, at two sizes, on 0.4521.
 //!
 //! The work of every command should grow no faster than the data. `WHIZBANG_BENCH_ROWS` (100,000)
 //! sets the larger number of outbox rows, and `benches/sql/outage.sql` describes the shapes.

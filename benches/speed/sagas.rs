@@ -1,4 +1,4 @@
-//! Measures the repairs of a night on which very many sagas are overdue, on era S.
+//! Measures the repairs of a night on which very many sagas are overdue, on 0.4521.
 
 use super::child;
 use super::data::Bench;

@@ -6,7 +6,7 @@ use super::child::usage_of;
 use super::data::{Bench, Database};
 use super::measure::{Case, SLACK, TARGET, Transport, cases, in_turn};
 
-/// Commands that must not get slower with the number of rows, and whether that holds for era C as
+/// Commands that must not get slower with the number of rows, and whether that holds for 0.1024 as
 /// well.
 const SCALING: [(&str, bool); 3] = [
     ("dlq list", true),

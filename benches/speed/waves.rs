@@ -1,4 +1,4 @@
-//! Times a replay in waves against the time that a worker needs to send the same messages, on era S.
+//! Times a replay in waves against the time that a worker needs to send the same messages, on 0.4521.
 //!
 //! `WHIZBANG_BENCH_ROWS` (10,000) sets the number of messages, which are in streams of five.
 

@@ -1,4 +1,4 @@
--- The data of an outage, from era D on. The tests of `tests/store/cliffs.rs` use it too. bench.shape is one of:
+-- The data of an outage, from 0.2603 on. The tests of `tests/store/cliffs.rs` use it too. bench.shape is one of:
 --
 --   failing   The first message of every stream waits for a retry, in all three queues.
 --   hot       One stream has a quarter of each queue behind one failed message, and a quarter of the dead letters.

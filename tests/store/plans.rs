@@ -419,7 +419,7 @@ async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, Va
         statements.push((sql_on("UPDATE_RECORDED", table), values));
     }
 
-    // In era B, no index finds the dead letters of a message.
+    // On 0.962.0, no index finds the dead letters of a message.
     if db.era() != Era::V0_962 {
         for name in ["replay::LOCK", "dead_letters::CANDIDATES"] {
             statements.push((sql(name), values!["ids" => few, "has_source_index" => true]));
