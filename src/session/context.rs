@@ -291,11 +291,13 @@ impl Context<'_> {
 
     /// Fails if a trial disproves a rule that this change relies on. Call this before its preview.
     pub async fn verify_rules_of(&mut self, action: ChangeAction) -> Result<()> {
-        if action.changes_the_service() {
-            self.store.verify_rules_of(action).await?;
-            self.note_assumed_rules();
+        if !action.changes_the_service() {
+            return Ok(());
         }
-        Ok(())
+
+        let verified = self.store.verify_rules_of(action).await;
+        self.note_assumed_rules();
+        verified
     }
 
     /// Says once that a change assumes the rules of another release, if it does.

@@ -196,7 +196,7 @@ pub enum HoldRule {
     AnyFutureTime,
     /// Only a row that has the failed bit, and whose time isn't `infinity`.
     FailedAndFinite,
-    /// The rule is only assumed, and a trial has disproved it or isn't allowed.
+    /// The rule is only assumed, and no trial has confirmed it.
     Unknown,
 }
 

@@ -26,8 +26,6 @@ use super::trial_memory::TrialMemory;
 use super::waits::{ServerWait, WaitEvent, WaitListener};
 use crate::base::instant::Instant;
 use crate::domain::attempt_limit::AttemptLimits;
-use crate::domain::release::HoldRule;
-use crate::domain::release::trial::TrialRule;
 use crate::domain::release::version::ServiceVersion;
 use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
@@ -381,9 +379,8 @@ impl Store {
         let (now, backend, mut capabilities) = self.probe_or_reconnect(begin, schema).await?;
         capabilities.has_partial_view = self.partial_view && access == TxAccess::Read;
         capabilities.configured_limits = self.attempt_limits;
-        if self.trial_memory.doubts(TrialRule::StreamHold) {
-            capabilities.rules.holds_stream = HoldRule::Unknown;
-        }
+        let rules = &mut capabilities.rules;
+        rules.holds_stream = self.trial_memory.vet_hold_rule(rules.holds_stream);
         self.on_standby = capabilities.is_standby;
         if capabilities.dead_letters_in_public || capabilities.service == "public" {
             self.services_using_public

@@ -3,6 +3,7 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use crate::domain::release::HoldRule;
 use crate::domain::release::trial::{TrialResults, TrialRule, TrialVerdict};
 use crate::domain::release::version::ServiceVersion;
 
@@ -17,9 +18,6 @@ pub(in crate::store) struct TrialFindings {
     /// `None` until a change has read it.
     pub version: Option<ServiceVersion>,
     pub results: TrialResults,
-    /// Whether the rules are assumed, and this session may not try them. A requester's preview is
-    /// such a case, and its runner doesn't repeat the warnings.
-    pub is_unverified: bool,
     /// Whether changes are allowed although a rule is disproved.
     pub is_overridden: bool,
     /// Whether the operator has been told that the rules are only assumed.
@@ -35,11 +33,21 @@ impl TrialMemory {
         self.lock().results.contains_key(&rule)
     }
 
-    /// Whether a change must not promise what follows from this rule.
-    pub fn doubts(&self, rule: TrialRule) -> bool {
+    /// What a change may promise about holding a stream, if `rule` is that of the service's release.
+    ///
+    /// An assumed rule that a fetch can show has to be confirmed. A requester can't try it, and
+    /// never sees the warnings of its runner.
+    pub fn vet_hold_rule(&self, rule: HoldRule) -> HoldRule {
         let findings = self.lock();
-        let verdict = findings.results.get(&rule);
-        findings.is_unverified || matches!(verdict, Some(TrialVerdict::Disproved(_)))
+        let version = findings.version.as_ref();
+        let needs_confirmation = rule == HoldRule::FailedAndFinite
+            && version.is_some_and(ServiceVersion::has_assumed_rules);
+
+        match findings.results.get(&TrialRule::StreamHold) {
+            Some(TrialVerdict::Disproved(_)) => HoldRule::Unknown,
+            Some(TrialVerdict::NotTried) | None if needs_confirmation => HoldRule::Unknown,
+            _ => rule,
+        }
     }
 
     /// Returns the service's version once, if its rules are only assumed.

@@ -256,6 +256,21 @@ async fn a_trial_row_that_is_refused_disproves_nothing(db: TestDatabase) {
     promote.run().expect_status(0);
 }
 
+#[suite::test(era(V0_8901))]
+async fn on_a_newer_release_only_a_confirmed_hold_is_promised(db: TestDatabase) {
+    record_version(&db, "0.9500.0").await;
+    let head = insert_stream(&db, Row::outbox().attempts(1).failed("boom")).await;
+    let park = change(&db, &["park", &head, "--until=+1h", "--dry-run"]);
+    park.run().assert_stderr_contains("it blocks its stream");
+
+    db.execute("ALTER FUNCTION fetch_outbox_batch_in_stream_order RENAME TO fetch_outbox_anew")
+        .await;
+
+    park.run().assert_stderr_contains("can't confirm");
+    let retry = change(&db, &["retry", &head, "--at=+1h", "--dry-run"]);
+    retry.run().assert_stderr_contains("can't confirm");
+}
+
 /// A prerelease can have a release's rule before it has that release's marker.
 #[suite::test(era(V0_8901))]
 async fn a_park_works_but_promises_nothing_that_the_trial_has_disproved(db: TestDatabase) {
@@ -273,7 +288,7 @@ async fn a_park_works_but_promises_nothing_that_the_trial_has_disproved(db: Test
         .expect_status(7);
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(era(V0_8901))]
 async fn a_reader_is_promised_nothing_that_it_cannot_try(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     let grants = run(&db, &format!("migrate grants --read-only --role {role}"));
@@ -285,8 +300,15 @@ async fn a_reader_is_promised_nothing_that_it_cannot_try(db: TestDatabase) {
     output.assert_stdout_contains("weren't tried");
     assert!(!output.stdout.contains("confirmed"), "{}", output.stdout);
 
-    let head = insert_stream(&db, Row::outbox()).await;
-    let park = ["park", &head, "--dry-run", "--database-url", &url];
+    let head = insert_stream(&db, Row::outbox().attempts(1).failed("boom")).await;
+    let park = [
+        "park",
+        &head,
+        "--until=+1h",
+        "--dry-run",
+        "--database-url",
+        &url,
+    ];
     let park = Whizbang::without_database().args(park);
     park.run().assert_stderr_contains("it blocks its stream");
 

@@ -20,6 +20,8 @@ pub(super) async fn check(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
             WorkTable::Perspective => None,
             _ => doctor::find_applied_limit(tx, table).await?,
         };
+        // A message that was dead-lettered without an attempt shows no limit.
+        let applied = applied.filter(|limit| *limit > 0);
         findings.extend(compare(table, limits.of(table), applied));
     }
     Ok(findings)

@@ -15,6 +15,7 @@ use super::dispositions;
 use super::replay::{self, MessageToRequeue, bind_replays};
 use super::undo::handed_over_columns;
 use super::{result_check, rows};
+use crate::base::text::counted;
 use crate::domain::partitions;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::WorkTable;
@@ -179,8 +180,8 @@ async fn call_recovery(
         .collect();
     if let Some(first) = declined.first() {
         let message = format!(
-            "the service declined to recover {} dead letters, starting with {first}",
-            declined.len()
+            "the service declined to recover {}, starting with {first}",
+            counted(declined.len(), "dead letter", "dead letters")
         );
         return Err(Error::new(ExitStatus::Failed, message).hint("check wh_log for details"));
     }

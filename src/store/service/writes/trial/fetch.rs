@@ -76,8 +76,9 @@ pub(super) async fn try_stream_hold(tx: &mut ReadTx<'_>) -> Result<TrialVerdict>
     let retry_holds = holds_follower(tx, query, Head::BackingOff).await?;
     let park_holds = holds_follower(tx, query, Head::Parked).await?;
 
+    let expected = tx.capabilities().release.rules.holds_stream;
     let disproved = |problem: &str| TrialVerdict::Disproved(problem.to_owned());
-    Ok(match (tx.rules().holds_stream, retry_holds, park_holds) {
+    Ok(match (expected, retry_holds, park_holds) {
         (HoldRule::AnyFutureTime, true, true) | (HoldRule::FailedAndFinite, true, false) => {
             TrialVerdict::Confirmed
         }

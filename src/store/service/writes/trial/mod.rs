@@ -79,11 +79,7 @@ async fn verify_rules(
         None => version::fetch(tx).await?,
     };
     memory.lock().version = Some(version.clone());
-    if !tx.capabilities().needs_trial(&version) {
-        return Ok(());
-    }
-    if !can_try(tx) {
-        memory.lock().is_unverified = version.has_assumed_rules();
+    if !tx.capabilities().needs_trial(&version) || !can_try(tx) {
         return Ok(());
     }
 
