@@ -2,6 +2,7 @@
 //! since.
 
 mod bulk;
+mod deploy;
 mod last_change;
 mod refusals;
 mod restored_tables;

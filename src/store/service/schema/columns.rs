@@ -262,6 +262,9 @@ fn value_sql(column: &str) -> String {
     let name = quote_identifier(column);
     match column {
         "event_data" | "metadata" | "envelope" => format!("coalesce(new.{name}, 'null')"),
+        // A saved owner may be gone, and no other instance would claim the row. Any instance
+        // claims one without an owner (facts §4).
+        "intake_owner" => "NULL::uuid".to_owned(),
         "scope" => format!(
             "CASE WHEN given.image -> 'json_nulls' ? 'scope' THEN 'null' ELSE new.{name} END"
         ),

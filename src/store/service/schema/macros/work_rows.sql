@@ -82,6 +82,9 @@ is_incidental_change($row, $column, $image) :=
     OR $column = 'scheduled_for' AND coalesce(($image ->> 'scheduled_for')::timestamptz <= now(), true)
        AND (has_aside_mark($row) OR $row.scheduled_for IS NOT NULL AND NOT is_scheduled_ahead($row));
 
+-- A row's image without the column that every handover between instances rewrites.
+without_owner($image) := $image - 'intake_owner';
+
 -- Whether an outbox row has a place in its stream. idx_outbox_stream_run covers these rows, and the grouped ones.
 is_in_line($row) := $row.processed_at IS NULL AND $row.published_at IS NULL AND $row.coalesce_group IS NULL;
 

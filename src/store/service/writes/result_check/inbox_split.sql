@@ -14,7 +14,7 @@ CROSS JOIN LATERAL (
     SELECT '{"attempts": 0, "error": null, "processed_at": null, "instance_id": null, "lease_expiry": null, "scheduled_for": null}'
         || CASE WHEN i.before ? 'dead_letter_id'
             THEN jsonb_build_object('received_at', i.after -> 'placed_at')
-            ELSE i.before || given.columns
+            ELSE without_owner(i.before) || given.columns
         END AS image
     OFFSET 0
 ) AS left_as

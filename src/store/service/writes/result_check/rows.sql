@@ -18,7 +18,7 @@ CROSS JOIN LATERAL (
                  WHEN 'wh_inbox' THEN jsonb_build_object('received_at', i.after -> 'placed_at')
                  ELSE '{}'
              END
-        ELSE i.before || given.columns
+        ELSE without_owner(i.before) || given.columns
     END AS image
     OFFSET 0
 ) AS left_as
