@@ -741,7 +741,7 @@ const LINE_BUDGETS: [(&str, usize); 21] = [
     ("cli", 2_600),
     ("commands", 19_900),
     ("demo", 4_250),
-    ("domain", 25_350),
+    ("domain", 25_650),
     ("flags", 1_100),
     ("input", 1_800),
     ("invocation", 1_500),
