@@ -8,13 +8,14 @@
 //! the service removes it with its next lease. The schedule stays, so it ends in
 //! [`SET_ASIDE_MICROS`], which shows that it never was the row's own.
 //!
-//! The service doesn't let the outbox rows of one store call wait for each other. So those behind
-//! a row that an operator has stopped are always set aside, and get exactly its schedule.
+//! Before 0.8901.0, the outbox rows of one store call don't wait for each other. From then on they
+//! do, and 25 of them can stop the queue. So those behind a row that an operator has stopped are
+//! always set aside, and get exactly its schedule.
 //!
 //! Newer events overtake projection items that are set aside, so that is done only from 200, when
-//! their queue would otherwise stop. The events behind a parked inbox event stay leased. If there
-//! are about 100, the instance looks at only 8 messages in each other queue. They can't be set
-//! aside, because the service's maintenance would then delete them.
+//! their queue would otherwise stop. Before 0.8901.0, the events behind a parked inbox event stay
+//! leased, and can't be set aside. If there are about 100, the instance looks at only 8 messages in
+//! each other queue. From then on they aren't leased, and fill a window of the inbox instead.
 
 use uuid::Uuid;
 
@@ -30,8 +31,17 @@ use crate::invocation::suggest::{SuggestedCommand, command};
 pub const SMALLEST_WINDOW: i64 = 8;
 /// The number of places in the window after a start of the service.
 pub const USUAL_WINDOW: i64 = 200;
+/// The same for the inbox, which has a window from 0.8901.0 on.
+const USUAL_INBOX_WINDOW: i64 = 800;
 /// The number of places to which the window can grow. No table shows its current size.
 pub const LARGEST_WINDOW: i64 = 8_000;
+
+pub const fn usual_window(table: WorkTable) -> i64 {
+    match table {
+        WorkTable::Inbox => USUAL_INBOX_WINDOW,
+        WorkTable::Outbox | WorkTable::Perspective => USUAL_WINDOW,
+    }
+}
 
 /// The microseconds of the schedule of a row that was set aside. The number is arbitrary.
 pub const SET_ASIDE_MICROS: i64 = 731_417;
@@ -44,13 +54,13 @@ pub fn is_aside_schedule(time: Instant) -> bool {
 
 /// The number of blocked rows in a queue from which a change sets followers aside.
 ///
-/// In the outbox, half of the window is left for new messages, and for the followers of the
-/// service's own retries. Newer events overtake the projection items that are set aside
+/// In the outbox and the inbox, half of the window is left for new messages, and for the followers
+/// of the service's own retries. Newer events overtake the projection items that are set aside
 /// (facts §18.4), so that is done only if their queue would otherwise stop.
 pub const fn crowded_from(table: WorkTable) -> i64 {
     match table {
         WorkTable::Perspective => USUAL_WINDOW,
-        WorkTable::Outbox | WorkTable::Inbox => USUAL_WINDOW / 2,
+        WorkTable::Outbox | WorkTable::Inbox => usual_window(table) / 2,
     }
 }
 
@@ -137,6 +147,17 @@ pub fn describe_narrowed_window() -> String {
     )
 }
 
+/// Describes the risk of a park whose stream keeps getting messages. No change can set those aside
+/// before they exist.
+pub fn describe_later_followers(table: WorkTable) -> String {
+    format!(
+        "If about {} more messages arrive behind a park, they stop all streams of the queue. On a \
+         busy stream, run {} every minute.",
+        usual_window(table),
+        command!("stream set-aside")
+    )
+}
+
 /// A postponed inbox event that isn't stored yet.
 ///
 /// The events behind it keep their leases, which narrows the window. They are never set aside,
@@ -175,7 +196,7 @@ impl BlockingEvent {
 /// The blocked messages that keep the service from ever being idle (facts §16.3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BusyCause {
-    /// Messages of this table, which is the outbox only if no projection has any.
+    /// Messages of the last table that has any.
     BlockedIn(WorkTable),
     Behind(BlockingEvent),
 }
@@ -203,8 +224,10 @@ impl CrowdedQueue {
         match (self.table, self.has_stopped) {
             (WorkTable::Perspective, true) => "the projections have stopped",
             (WorkTable::Perspective, false) => "the projections are at risk of stopping",
-            (_, true) => "the outbox has stopped",
-            (_, false) => "the outbox is at risk of stopping",
+            (WorkTable::Inbox, true) => "the inbox has stopped",
+            (WorkTable::Inbox, false) => "the inbox is at risk of stopping",
+            (WorkTable::Outbox, true) => "the outbox has stopped",
+            (WorkTable::Outbox, false) => "the outbox is at risk of stopping",
         }
     }
 
@@ -217,7 +240,8 @@ impl CrowdedQueue {
         } else {
             format!(
                 "{at_least}{count} messages are blocked, and the service may look at only the \
-                 oldest {USUAL_WINDOW}"
+                 oldest {}",
+                usual_window(self.table)
             )
         }
     }

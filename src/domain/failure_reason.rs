@@ -49,6 +49,7 @@ static NAMES: CodeNames = CodeNames {
         (28, "receptor-denied"),
         (29, "receptor-quarantined"),
         (30, "awaiting-stream-head"),
+        (32, "awaiting-predecessor"),
         (99, "unknown"),
     ],
 };
@@ -112,6 +113,10 @@ impl FailureReason {
     /// 29: a permission check set this message aside for review. The receptor keeps handling
     /// others.
     pub const RECEPTOR_QUARANTINED: Self = Self(29);
+    /// 30: no failure. The event waits for an earlier one of its stream to be stored.
+    pub const AWAITING_STREAM_HEAD: Self = Self(30);
+    /// 32: no failure. The event waits for the one that its sender published before it.
+    pub const AWAITING_PREDECESSOR: Self = Self(32);
     /// 99: the column's default, which usually means that the message never failed.
     pub const UNKNOWN: Self = Self(99);
 }
@@ -152,7 +157,7 @@ mod tests {
         for (number, kebab) in NAMES.entries {
             assert_eq!(kebab.parse(), Ok(FailureReason::from_i32(*number)));
         }
-        assert_eq!(NAMES.entries.len(), 31);
+        assert_eq!(NAMES.entries.len(), 32);
     }
 
     #[test]

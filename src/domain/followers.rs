@@ -13,13 +13,14 @@ pub struct QueuedRow {
     /// The message id, or `event_work_id` for a projection item.
     pub message_id: Uuid,
     pub stream_id: Uuid,
-    /// Rows of different projections do not wait for each other.
-    pub perspective_name: Option<String>,
-    /// The row's place in the queue. Outbox rows of one store call share theirs.
+    /// The projection, or the name of an inbox row's line. Only rows that share it wait for each
+    /// other.
+    pub line: Option<String>,
+    /// The row's place in the queue. Before 0.8901.0, outbox rows of one store call share theirs.
     pub place: i64,
     /// What orders the outbox rows at the same place, if the schema stores it.
     pub position: Option<i64>,
-    /// The row is not finished.
+    /// The row is neither finished nor a timer.
     pub waiting: bool,
     /// The row keeps later rows from being claimed.
     pub blocks: bool,
@@ -37,7 +38,7 @@ impl QueuedRow {
     }
 
     fn shares_queue_with(&self, other: &Self) -> bool {
-        self.stream_id == other.stream_id && self.perspective_name == other.perspective_name
+        self.stream_id == other.stream_id && self.line == other.line
     }
 }
 
@@ -132,7 +133,7 @@ mod tests {
         QueuedRow {
             message_id: Uuid::from_u128(number),
             stream_id: Uuid::nil(),
-            perspective_name: None,
+            line: None,
             place: number as i64,
             position: None,
             waiting: true,
@@ -248,7 +249,7 @@ mod tests {
     #[test]
     fn finished_rows_and_those_in_other_queues_do_not_wait() {
         let other_projection = QueuedRow {
-            perspective_name: Some("Other".to_owned()),
+            line: Some("Other".to_owned()),
             ..due_row(3)
         };
         let finished = QueuedRow {

@@ -40,6 +40,15 @@ impl MessageStatus {
         self.contains(Self::FAILED)
     }
 
+    #[must_use]
+    pub const fn with_failed_bit(self, is_set: bool) -> Self {
+        if is_set {
+            Self(self.0 | Self::FAILED.0)
+        } else {
+            Self(self.0 & !Self::FAILED.0)
+        }
+    }
+
     /// Names of the set bits in ascending order; bits unknown here come last, as `bits-0x..`.
     pub fn names(self) -> Vec<String> {
         let mut names = Vec::new();

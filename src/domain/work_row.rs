@@ -68,8 +68,27 @@ pub struct WorkRow {
     /// Whether this is a received event that is not in the event store, so that the later events of
     /// its stream wait for it (facts §4). This is looked up only for rows that are read by id.
     pub is_unstored: bool,
-    /// Whether the stored row has an error that [`Self::without_false_crash`] has removed.
-    pub has_false_crash: bool,
+    /// The line of an inbox row. Like the next two fields, it is set only for rows that are read by
+    /// id. Use [`Self::inbox_line`].
+    pub line: Option<InboxLine>,
+    /// The lock for which a message has left the inbox. No command can change it meanwhile.
+    pub awaited_lock: Option<String>,
+    /// Whether this release runs later rows without this one, although it is postponed. The SQL
+    /// macros in `holds.sql` decide that.
+    pub lets_followers_pass: bool,
+    /// Whether the stored row has an error that [`Self::without_false_error`] has removed.
+    pub has_false_error: bool,
+}
+
+/// The inbox rows of a stream that wait for each other (facts §4).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::EnumString)]
+#[strum(serialize_all = "kebab-case")]
+pub enum InboxLine {
+    Commands,
+    /// Before 0.8901.0, only those that aren't stored yet.
+    Events,
+    /// The messages that have left the inbox to wait for a lock.
+    Lock,
 }
 
 impl WorkRow {
@@ -99,7 +118,19 @@ impl WorkRow {
 
     /// Whether later messages may have to wait for this one (facts §4).
     pub fn can_have_followers(&self) -> bool {
-        self.stream_id.is_some() && (self.table != WorkTable::Inbox || self.is_unstored)
+        self.stream_id.is_some() && (self.table != WorkTable::Inbox || self.inbox_line().is_some())
+    }
+
+    /// `None` if the row waits for no other inbox row, and none waits for it.
+    pub fn inbox_line(&self) -> Option<InboxLine> {
+        self.line.or(self.is_unstored.then_some(InboxLine::Events))
+    }
+
+    /// Whether it only waits for the time that the application chose, outside the order of its
+    /// stream.
+    pub fn is_timer(&self) -> bool {
+        let is_scheduled = !self.is_parked() && !self.has_aside_mark() && !self.status.is_failed();
+        self.table == WorkTable::Outbox && self.lets_followers_pass && is_scheduled
     }
 
     /// Whether this is a received event that its stream refused. The row looks processed, but the
@@ -115,22 +146,41 @@ impl WorkRow {
         self.is_unstored && self.instance_id.is_some_and(is_worker) && self.lease_expiry.is_some()
     }
 
-    /// Removes the crash that the service records when the lease of a waiting event expires
-    /// (facts §20.3).
+    /// Removes what the service records as the error of a waiting event: a note about the wait, or
+    /// a crash when its lease expires (facts §20.3).
     ///
     /// An event that isn't stored has never run. Once it is stored, the number in the error still
     /// tells this from a real crash whose attempts were reset.
     #[must_use]
-    pub fn without_false_crash(mut self) -> Self {
+    pub fn without_false_error(mut self) -> Self {
         let error = self.error.as_deref().unwrap_or_default();
         let is_untried = self.attempts == 0 && error.starts_with("Attempt 0 ");
         if self.failure_reason == Some(FailureReason::LEASE_EXPIRED)
             && (self.is_unstored || is_untried)
         {
             self.failure_reason = Some(FailureReason::UNKNOWN);
-            self.has_false_crash = self.error.take().is_some();
+            self.has_false_error = self.error.take().is_some();
+        } else if let Some(
+            FailureReason::AWAITING_STREAM_HEAD | FailureReason::AWAITING_PREDECESSOR,
+        ) = self.failure_reason
+        {
+            self.has_false_error = self.error.take().is_some();
         }
         self
+    }
+
+    /// Says which lock the message waits for, in whole sentences.
+    pub fn describe_lock_wait(&self, now: Instant) -> Option<String> {
+        let lock = self.awaited_lock.as_deref()?;
+        let holder = if lock.starts_with("whizbang.capability") {
+            "the service's operating mode allows that capability again"
+        } else {
+            "the lock is granted"
+        };
+        Some(format!(
+            "It began to wait for the lock {lock} {}, and returns to the inbox once {holder}.",
+            self.created_at.ago_in_sentence(now)
+        ))
     }
 
     /// Whether this is a tick of a saga's watchdog that hasn't been tried yet.

@@ -7,6 +7,7 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_clause;
 use crate::base::sentences::as_sentence;
+use crate::base::sentences::list_in_prose;
 use crate::domain::change::Actor;
 use crate::domain::change::ChangeAction;
 use crate::domain::consent::PriorConsent;
@@ -324,9 +325,15 @@ impl Context<'_> {
             self.console.warn(&error);
         }
 
-        if !self.store.denied_objects().is_empty() {
+        let mut denied = self.store.denied_objects();
+        if !denied.is_empty() {
+            const MAX_NAMED: usize = 3;
+            if denied.len() > MAX_NAMED {
+                denied.splice(MAX_NAMED.., ["others".to_owned()]);
+            }
             self.console.warn(&format!(
-                "some checks were skipped because this role lacks grants; see {doctor}"
+                "some checks were skipped because this role lacks grants on {}; see {doctor}",
+                list_in_prose(&denied)
             ));
         }
     }

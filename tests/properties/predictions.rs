@@ -1,9 +1,10 @@
 //! A model-based test of one property: what the overview, `check` and `stream blocked` predict
 //! comes true.
 //!
-//! It generates outages, parks and dead instances, waits until the default thresholds have passed,
-//! and asks. Then the service runs on, without an operator or a new fault. "Nothing needs
-//! attention" means that everything due or backing off runs, and "stuck" means that it doesn't.
+//! It generates outages, parks, timers, deploys and dead instances, waits until the default
+//! thresholds have passed, and asks. Then the service runs on, without an operator or a new fault.
+//! "Nothing needs attention" means that everything due or backing off runs, and "stuck" means that
+//! it doesn't.
 
 use std::collections::BTreeSet;
 
@@ -45,29 +46,32 @@ const PARK: &str = "park --accept-deletion";
 const TIMED_PARK: &str = "park --until +24h";
 
 /// These show that the model makes both kinds of prediction.
-#[suite::test(quick, each_era(V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_4521, StandAlone, V0_8901))]
 async fn chosen_predictions_come_true(db: TestDatabase) {
     assert!(run(db.era(), &[Step::Send(3)]).await.is_all_clear);
     assert!(!run(db.era(), &[Step::Set(Broker::Down)]).await.is_all_clear);
 
     // The instance has to lease the received events before the other streams get their messages.
-    let stop_outbox = [
+    let parks = [
         Step::SendAndPark(4, TIMED_PARK),
         Step::SendAndPark(2, PARK),
         Step::RunFor(1),
     ];
-    let stopped = run(db.era(), &stop_outbox).await;
-    assert!(stopped.will_not_run.len() > 12, "{stopped:?}");
+    let stuck = run(db.era(), &parks).await.will_not_run;
+    // The parked stream has twelve messages. Before 0.8901.0, they stop the other streams too.
+    let stops_outbox = db.era() != Era::V0_8901;
+    assert!(stuck.len() >= 12, "{stuck:?}");
+    assert_eq!(stuck.len() > 12, stops_outbox, "{stuck:?}");
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901))]
 async fn no_outage_gets_an_all_clear(db: TestDatabase) {
     for broker in [Broker::Failing, Broker::Down] {
         assert!(!run(db.era(), &[Step::Set(broker)]).await.is_all_clear);
     }
 }
 
-#[suite::test(each_era)]
+#[suite::test(each_era(V0_1024, V0_2603, V0_4521, StandAlone, V0_8901))]
 async fn generated_predictions_come_true(db: TestDatabase) {
     for seed in seeds(RUNS) {
         run(
@@ -85,7 +89,10 @@ enum Step {
     SendAndPark(usize, &'static str),
     /// Sends outbox messages, of which the transport rejects the first.
     SendRejected(usize),
+    /// Sends an outbox message that is due in three days.
+    SendTimer(usize),
     Set(Broker),
+    Deploy,
     KillInstance,
     StartInstance,
     RunFor(u64),
@@ -100,6 +107,8 @@ fn step() -> impl Strategy<Value = Step> {
         4 => stream().prop_map(Step::Send),
         3 => (stream(), park).prop_map(|(at, park)| Step::SendAndPark(at, park)),
         1 => (0..3_usize).prop_map(Step::SendRejected),
+        2 => (0..3_usize).prop_map(Step::SendTimer),
+        1 => Just(Step::Deploy),
         3 => broker.prop_map(Step::Set),
         1 => Just(Step::KillInstance),
         1 => Just(Step::StartInstance),
@@ -161,6 +170,14 @@ impl Model<'_> {
             Step::SendRejected(stream) => {
                 let first = self.send(stream).await[0];
                 self.service.rejected.insert(first);
+            }
+            Step::SendTimer(stream) => {
+                let timer = Row::outbox().stream(self.streams[stream].0);
+                self.db.insert(timer.scheduled_in("72h")).await;
+            }
+            Step::Deploy => {
+                self.service.start_instance().await;
+                self.service.kill_instance().await;
             }
             Step::Set(broker) => self.service.broker = broker,
             Step::KillInstance => self.service.kill_instance().await,

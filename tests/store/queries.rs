@@ -103,7 +103,15 @@ pub fn search_path_of(db: &TestDatabase) -> String {
 async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'static str>)> {
     let mut available = list_objects(db).await;
     // These shapes stand in for a table, and every era has them.
-    available.extend(["outbox_queue", "projection_queue", "inbox_states"].map(str::to_owned));
+    available.extend(
+        [
+            "outbox_queue",
+            "inbox_queue",
+            "projection_queue",
+            "inbox_states",
+        ]
+        .map(str::to_owned),
+    );
     let schema = probe_capabilities(db).await;
     let unmigrated = Capabilities {
         audit_schema: AuditSchema::Missing,

@@ -181,7 +181,7 @@ impl TestDatabase {
     }
 
     /// Takes the cached connection or opens one. See [`TestDatabase::return_connection`].
-    async fn take_connection(&self) -> PgConnection {
+    pub(super) async fn take_connection(&self) -> PgConnection {
         let idle_connection = self.idle_connection.lock().unwrap().take();
         if let Some((runtime, mut connection)) = idle_connection
             && runtime == Handle::current().id()
@@ -200,7 +200,7 @@ impl TestDatabase {
         self.idle_connection.lock().unwrap().take();
     }
 
-    fn return_connection(&self, connection: PgConnection) {
+    pub(super) fn return_connection(&self, connection: PgConnection) {
         *self.idle_connection.lock().unwrap() = Some((Handle::current().id(), connection));
     }
 

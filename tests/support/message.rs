@@ -190,7 +190,12 @@ impl Message {
     pub async fn send(&self, db: &TestDatabase) {
         let row = self.apply_to(Row::outbox()).body(self.envelope()).at("0s");
 
-        if stores::send(&mut db.connect().await, &row.values()).await {
+        // A new connection would have to compile the service's functions again.
+        let mut connection = db.take_connection().await;
+        let is_stored = stores::send(&mut connection, &row.values()).await;
+        db.return_connection(connection);
+
+        if is_stored {
             let stamp = "UPDATE wh_event_store SET commit_sequence = version";
             db.execute(&format!("{stamp} WHERE event_id = '{}'", self.id))
                 .await;

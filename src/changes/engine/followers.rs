@@ -110,8 +110,8 @@ pub(super) async fn move_followers(
     Ok(moved)
 }
 
-/// Whether `follower_count` followers should be set aside. In the outbox, doing that needlessly is
-/// harmless, so a count that takes too long means yes. It would cost a projection its order.
+/// Whether `follower_count` followers should be set aside. Doing that needlessly would cost a
+/// projection its order. Elsewhere it is harmless, so a count that takes too long means yes.
 async fn is_crowded(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -123,7 +123,7 @@ async fn is_crowded(
         Ok(0) => false,
         Ok(count) if count < limit => claim_window::has_blocked_rows(tx, table, limit)
             .await?
-            .unwrap_or(table == WorkTable::Outbox),
+            .unwrap_or(table != WorkTable::Perspective),
         _ => true,
     })
 }

@@ -14,7 +14,7 @@ use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::{self, SelectedItems, Verb};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
-use crate::domain::release::HoldRule;
+use crate::domain::release::Rules;
 use crate::domain::status_filter::StatusFilter;
 use crate::domain::stop::Releaser;
 use crate::error::{ExitStatus, Result};
@@ -74,7 +74,7 @@ impl StreamParkArgs {
             return Ok(conclusion);
         };
         if self.change.dry_run || self.bulk.plan_only {
-            say_what_waits(context.console, state.holds_stream);
+            say_what_waits(context.console, state.rules);
             return Ok(conclusion);
         }
 
@@ -86,7 +86,7 @@ impl StreamParkArgs {
             context.suggest(&command!("dlq hold --stream {stream}"), "hold them too");
         }
         if state.has_parked_message {
-            say_what_waits(context.console, state.holds_stream);
+            say_what_waits(context.console, state.rules);
         } else {
             context.console.warn(
                 "the stream isn't paused, because new messages wait only behind a parked one in the outbox or the inbox",
@@ -103,16 +103,18 @@ impl StreamParkArgs {
     }
 }
 
-fn say_what_waits(console: &mut Console, holds_stream: HoldRule) {
-    if holds_stream == HoldRule::AnyFutureTime {
-        console.note(
-            "The stream's later messages wait in the outbox, and in the inbox behind an event that \
-             isn't stored yet. Its projections aren't paused.",
-        );
-    } else {
-        console.warn(
-            "the stream isn't paused, because this service may let new messages pass parked ones",
-        );
+fn say_what_waits(console: &mut Console, rules: Rules) {
+    // Otherwise the park itself has warned.
+    if rules.is_hold_certain {
+        let in_inbox = if rules.only_failures_hold() {
+            "a parked message of their kind, command or event"
+        } else {
+            "an event that isn't stored yet"
+        };
+        console.note(&format!(
+            "The stream's later messages wait in the outbox, and in the inbox behind {in_inbox}. \
+             Its projections aren't paused."
+        ));
     }
 }
 
@@ -124,7 +126,7 @@ fn in_stream(stream: Uuid) -> MessageFilter {
 }
 
 struct StreamState {
-    holds_stream: HoldRule,
+    rules: Rules,
     has_parked_message: bool,
     /// How many of its dead letters nobody has stopped.
     undecided_count: u64,
@@ -138,7 +140,7 @@ async fn read_stream(tx: &mut ReadTx<'_>, stream: Uuid) -> Result<StreamState> {
         ..DeadLetterFilter::default()
     };
     Ok(StreamState {
-        holds_stream: tx.rules().holds_stream,
+        rules: tx.rules(),
         has_parked_message,
         undecided_count: counts::count_statuses(tx, &filter).await?.total(),
     })

@@ -38,6 +38,10 @@ pub enum WaitCause {
     LateLease { instance_id: Uuid, expires: Instant },
     /// A live instance holds the outbox row, and probably can't reach the broker.
     BrokerDown { instance_id: Uuid },
+    /// A live instance holds the outbox row, and the service's operating mode keeps it from sending.
+    HeldByMode,
+    /// The message has left the inbox until a lock is granted.
+    AwaitsLock,
     /// The row's lease has expired, or its instance is gone.
     DeadLease(DeadLease),
     /// The row is claimable, but no instance claims it.
@@ -163,6 +167,8 @@ impl WaitCause {
             Self::AtMostOnce { .. } => "at-most-once",
             Self::LiveLease { .. } | Self::LateLease { .. } => "live-lease",
             Self::BrokerDown { .. } => "broker-down",
+            Self::HeldByMode => "operating-mode",
+            Self::AwaitsLock => "awaits-lock",
             Self::DeadLease(DeadLease::InstanceGone { .. }) => "dead-lease-instance-gone",
             Self::DeadLease(DeadLease::NotReclaimed { .. }) => "dead-lease-not-reclaimed",
             Self::DeadLease(DeadLease::InstanceAlive { .. }) => "dead-lease-instance-alive",
@@ -235,7 +241,10 @@ impl WaitCause {
     pub fn is_with_worker(&self) -> bool {
         matches!(
             self,
-            Self::LiveLease { .. } | Self::LateLease { .. } | Self::BrokerDown { .. }
+            Self::LiveLease { .. }
+                | Self::LateLease { .. }
+                | Self::BrokerDown { .. }
+                | Self::HeldByMode
         )
     }
 
@@ -289,13 +298,18 @@ impl WaitCause {
 pub fn diagnose_row(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCause {
     let row = &facts.row;
     let future_schedule = row.scheduled_for.filter(|time| *time > circumstances.now());
+    if row.awaited_lock.is_some() {
+        return WaitCause::AwaitsLock;
+    }
     if row.is_state_missing {
         return WaitCause::Obstructed(ClaimObstacle::StateMissing);
     }
 
     if row.processed_at.is_some() {
         return match future_schedule {
-            Some(at) if row.table == WorkTable::Perspective => WaitCause::FinishedButScheduled(at),
+            Some(at) if row.table == WorkTable::Perspective && !row.lets_followers_pass => {
+                WaitCause::FinishedButScheduled(at)
+            }
             _ => diagnose_lease(row, circumstances).unwrap_or(WaitCause::NotBlocked),
         };
     }
@@ -359,9 +373,12 @@ fn diagnose_lack_of_progress(
     match *lease {
         WaitCause::LiveLease { instance_id, .. }
         | WaitCause::DeadLease(DeadLease::InstanceAlive { instance_id, .. })
-            if circumstances.awaits_broker(row.table) =>
+            if circumstances.outage_of(row.table).is_some() =>
         {
-            Some(WaitCause::BrokerDown { instance_id })
+            Some(match circumstances.holding_mode() {
+                Some(_) => WaitCause::HeldByMode,
+                None => WaitCause::BrokerDown { instance_id },
+            })
         }
         WaitCause::LiveLease {
             instance_id,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::cause::WaitCause;
-use super::outage::{BrokerOutage, UnsentMessages};
+use super::outage::{BrokerOutage, OperatingMode, UnsentMessages};
 use crate::base::instant::Instant;
 use crate::domain::attempt_limit::RetryEnd;
 use crate::domain::claim_window::CrowdedQueue;
@@ -49,7 +49,8 @@ pub struct ServiceCircumstances {
     /// Outbox messages that should have been grouped and sent by now. The search for blocked
     /// streams fills this in.
     pub overdue_for_grouping: HeldBackMessages,
-    /// Set if the outbox looks as it does while the broker is down, and that was looked for.
+    /// Set if the outbox looks as it does while the broker is down or an operating mode holds it, and
+    /// that was looked for.
     pub broker_outage: Option<BrokerOutage>,
     /// Set instead if only one of several instances holds late messages.
     pub stuck_instance: Option<UnsentMessages>,
@@ -226,9 +227,19 @@ pub struct RowFacts {
     pub earlier_parks: Vec<ParkedBy>,
     /// A park that should still keep the row waiting, but doesn't (facts §18.5).
     pub lost_park: Option<ParkedBy>,
+    pub lost_park_end: Option<Instant>,
+    /// Whether the row is parked in a form that doesn't hold its stream on this release.
+    pub has_weak_park: bool,
 }
 
 impl RowFacts {
+    /// The time until which to park the row again, unless its lost or weak park has no end.
+    pub fn end_of_broken_park(&self) -> Option<Instant> {
+        let weak_end = self.row.scheduled_for.filter(|_| self.has_weak_park);
+        let end = self.lost_park_end.or(weak_end);
+        end.filter(|time| *time != Instant::Infinity)
+    }
+
     /// Whether the next instance that claims the message dead-letters it without running it.
     pub fn has_no_attempts_left(&self) -> bool {
         self.retry_end.limit.is_reached_by(&self.row) && !self.is_retried_past_limit()
@@ -308,15 +319,26 @@ impl ServiceCircumstances {
         self.is_live(id) && self.idle_instance(id).is_none()
     }
 
+    /// Whether blocked rows have stopped this queue, or may have.
+    pub fn is_crowded(&self, table: WorkTable) -> bool {
+        self.crowded_queues.iter().any(|queue| queue.table == table)
+    }
+
     /// The state of this queue, if blocked rows have stopped it.
     pub fn stopped_queue(&self, table: WorkTable) -> Option<CrowdedQueue> {
         let mut queues = self.crowded_queues.iter().copied();
         queues.find(|queue| queue.table == table && queue.has_stopped)
     }
 
-    /// Whether the rows of this table can't finish until the broker is back.
-    pub fn awaits_broker(&self, table: WorkTable) -> bool {
-        table == WorkTable::Outbox && self.broker_outage.is_some()
+    /// The outage that keeps the rows of this table from finishing.
+    pub fn outage_of(&self, table: WorkTable) -> Option<&BrokerOutage> {
+        let outage = self.broker_outage.as_ref();
+        outage.filter(|_| table == WorkTable::Outbox)
+    }
+
+    /// The operating mode, if that is why the outbox isn't sent.
+    pub fn holding_mode(&self) -> Option<&OperatingMode> {
+        self.broker_outage.as_ref()?.mode.as_ref()
     }
 
     /// Whether any instance is alive. Otherwise nothing is claimed at all.

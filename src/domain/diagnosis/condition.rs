@@ -12,13 +12,13 @@ use crate::domain::tables::WorkTable;
 pub enum LaneCondition {
     /// The lane won't continue without an operator.
     Stuck,
-    /// One inbox message won't run without an operator, but the others overtake it.
+    /// One message won't run without an operator, but the others overtake it.
     StuckButBypassed,
     /// The head blocks its followers until a known event, such as its next attempt.
     Blocked,
     /// The lane could not be examined within the timeout.
     Unknown,
-    /// One inbox message waits for its time, and the others overtake it.
+    /// One message waits for its time, and the others overtake it.
     Bypassed,
     /// Nothing blocks the lane, but a message has waited longer than usual.
     Delayed,
@@ -64,5 +64,6 @@ fn is_bypassed(facts: &RowFacts, cause: &WaitCause) -> bool {
         cause,
         WaitCause::Unclaimed(UnclaimedReason::AllIdle | UnclaimedReason::NoValidMap)
     );
-    facts.row.table == WorkTable::Inbox && cause.is_skipped_by_claims() && !is_service_wide
+    let can_be_passed = facts.row.table == WorkTable::Inbox || facts.row.lets_followers_pass;
+    can_be_passed && cause.is_skipped_by_claims() && !is_service_wide
 }

@@ -5,6 +5,7 @@ use uuid::Uuid;
 use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{ProjectionCursorState, RowFacts, ServiceCircumstances};
 use super::lane::is_blocking;
+use super::outage::OperatingMode;
 use super::service::{LATE_GROUPING_ADVICE, is_overdue_for_grouping};
 use super::wording::{describe_expiry, is_untried};
 use crate::base::duration::{format_coarse, format_exact};
@@ -12,6 +13,7 @@ use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::backoff;
+use crate::domain::failure_reason::FailureReason;
 use crate::domain::tables::WorkTable;
 
 /// Explains why the message does not run, with one sentence for each fact.
@@ -61,6 +63,10 @@ pub(super) fn explain_cause(
             "{} holds it. Messages of other streams are also leased and late, and have no error",
             describe_instance(*instance_id, circumstances)
         )],
+        WaitCause::HeldByMode => {
+            Vec::from_iter(circumstances.holding_mode().map(OperatingMode::describe))
+        }
+        WaitCause::AwaitsLock => Vec::from_iter(facts.row.describe_lock_wait(now)),
         WaitCause::DeadLease(lease) => explain_dead_lease(facts, lease, circumstances),
         WaitCause::Unclaimed(unclaimed) => explain_unclaimed(facts, unclaimed, circumstances),
         WaitCause::InstanceStopped {
@@ -70,11 +76,7 @@ pub(super) fn explain_cause(
             describe_silence(*instance_id, circumstances),
             forecast_takeover(*freed_by, now),
         ],
-        WaitCause::AwaitsStreamHead => vec![
-            "the message is fine".to_owned(),
-            "the service stores received events in order, and an earlier one isn't stored yet"
-                .to_owned(),
-        ],
+        WaitCause::AwaitsStreamHead => explain_wait_for_earlier_event(facts),
         WaitCause::AwaitsSequence { .. } => vec![
             "the message is fine, but the commit stamper is late".to_owned(),
             "the service publishes events in stream order, and only once they have a commit \
@@ -92,15 +94,32 @@ pub(super) fn explain_cause(
              is finished"
                 .to_owned(),
         ],
-        WaitCause::NotBlocked if facts.has_no_attempts_left() => vec![
-            "the service will dead-letter it without running it, unless it allows more attempts"
-                .to_owned(),
-        ],
-        WaitCause::NotBlocked => vec!["an instance will claim it on its next poll".to_owned()],
+        WaitCause::NotBlocked => vec![forecast_claim(facts, circumstances).to_owned()],
         WaitCause::Unknown => vec!["no known rule explains why it isn't claimed".to_owned()],
     };
 
     clauses.iter().map(|clause| as_sentence(clause)).collect()
+}
+
+/// Says what will happen to a row that nothing in its stream holds.
+fn forecast_claim(facts: &RowFacts, circumstances: &ServiceCircumstances) -> &'static str {
+    if facts.has_no_attempts_left() {
+        "the service will dead-letter it without running it, unless it allows more attempts"
+    } else if circumstances.is_crowded(facts.row.table) {
+        "an instance will claim it, unless blocked messages have stopped the queue"
+    } else {
+        "an instance will claim it on its next poll"
+    }
+}
+
+fn explain_wait_for_earlier_event(facts: &RowFacts) -> Vec<String> {
+    let reason = if facts.row.failure_reason == Some(FailureReason::AWAITING_PREDECESSOR) {
+        "the event that its sender published before it hasn't been stored, and by default the \
+         service waits 30 seconds for that"
+    } else {
+        "the service stores received events in order, and an earlier one isn't stored yet"
+    };
+    vec!["the message is fine".to_owned(), reason.to_owned()]
 }
 
 fn explain_schedule(facts: &RowFacts, at: Instant, now: Instant) -> Vec<String> {

@@ -24,6 +24,7 @@ impl WaitLabel {
             WaitCause::RetryScheduled(at) if facts.lost_park.is_some() => {
                 ("no longer parked, retry", Some(*at))
             }
+            WaitCause::Parked if facts.has_weak_park => ("parked, holds nothing", None),
             WaitCause::RetryScheduled(at) if facts.wait.is_paused() => ("paused, runs", Some(*at)),
             WaitCause::RetryScheduled(at)
                 if facts.wait.postponed_as() == Some(PostponementKind::Parked) =>
@@ -56,6 +57,8 @@ fn label_cause(cause: &WaitCause) -> &'static str {
         WaitCause::LiveLease { .. } => "running",
         WaitCause::LateLease { .. } => "leased, but late",
         WaitCause::BrokerDown { .. } => "waiting for the broker",
+        WaitCause::HeldByMode => "held by an operating mode",
+        WaitCause::AwaitsLock => "waiting for a lock",
         WaitCause::DeadLease(DeadLease::InstanceGone { .. } | DeadLease::NotReclaimed { .. }) => {
             "its instance is gone"
         }

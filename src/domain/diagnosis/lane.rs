@@ -7,11 +7,12 @@ use super::circumstances::{ParkedBy, RowFacts, ServiceCircumstances};
 use super::condition::LaneCondition;
 use super::label::WaitLabel;
 use super::notes::{build_notes, describe_lost_parks, describe_open_end};
-use super::outage::BROKER_IS_UNREACHABLE;
+use super::outage::BrokerOutage;
 use super::remedy::LaneAdvice;
 use super::{explanation, wording};
 use crate::base::instant::Instant;
 use crate::domain::overtaking;
+use crate::domain::release::Rules;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 
@@ -171,21 +172,23 @@ impl LaneDiagnosis {
 ///
 /// An outbox row blocks if it has a stream, is unprocessed and is scheduled for later. A lease
 /// alone does not block, and in most eras neither does a row that waits to be grouped. A projection
-/// item blocks if it is leased or scheduled for later, even after it was processed. An inbox event
-/// blocks later events if it is not stored yet and can't be claimed.
+/// item blocks if it is leased or scheduled for later, even after it was processed. An inbox row
+/// blocks its line if it can't be claimed. The release may let the followers of any of them pass.
 pub fn is_blocking(row: &WorkRow, circumstances: &ServiceCircumstances) -> bool {
     let now = circumstances.now();
     let is_scheduled_later = row.scheduled_for.is_some_and(|time| time > now);
     match row.table {
+        _ if row.lets_followers_pass => false,
+        _ if row.awaited_lock.is_some() => row.stream_id.is_some(),
         WorkTable::Outbox => {
             let in_line = row.coalesce_group.is_none() || circumstances.rules.grouped_rows_block;
             row.stream_id.is_some() && row.processed_at.is_none() && in_line && is_scheduled_later
         }
         WorkTable::Inbox => {
             let is_leased_indefinitely = row.instance_id.is_some() && row.lease_expiry.is_none();
-            row.is_unstored
+            row.inbox_line().is_some()
                 && row.processed_at.is_none()
-                && (is_scheduled_later || is_leased_indefinitely)
+                && (is_scheduled_later || is_leased_indefinitely && row.is_unstored)
         }
         WorkTable::Perspective => {
             is_scheduled_later
@@ -240,9 +243,9 @@ pub fn diagnose(facts: LaneFacts, circumstances: &ServiceCircumstances) -> LaneD
         .map(|index| diagnosed_rows.swap_remove(index));
     let may_have_followers = match head {
         Some(_) => counts.followers != Some(0),
-        None => subject
-            .as_ref()
-            .is_some_and(|(facts, _)| is_followed(&facts.row, &diagnosed_rows)),
+        None => subject.as_ref().is_some_and(|(facts, _)| {
+            is_followed(&facts.row, &diagnosed_rows, circumstances.rules)
+        }),
     };
     let status = lane_status(subject.as_ref(), head.is_some(), &counts);
     let requested_row_state = match (requested, &subject) {
@@ -250,9 +253,7 @@ pub fn diagnose(facts: LaneFacts, circumstances: &ServiceCircumstances) -> LaneD
         _ => None,
     };
 
-    let outage = circumstances
-        .awaits_broker(lane.table)
-        .then_some(BROKER_IS_UNREACHABLE);
+    let outage = circumstances.outage_of(lane.table).map(BrokerOutage::cause);
 
     let mut diagnosis = LaneDiagnosis {
         lane,
@@ -293,10 +294,11 @@ fn explain_lane(lane: &mut LaneDiagnosis, circumstances: &ServiceCircumstances) 
 }
 
 /// Whether a row of the outbox that doesn't block at the moment has later ones in line behind it.
-fn is_followed(row: &WorkRow, others: &[(RowFacts, WaitCause)]) -> bool {
+fn is_followed(row: &WorkRow, others: &[(RowFacts, WaitCause)], rules: Rules) -> bool {
     let mut others = others.iter().map(|(facts, _)| &facts.row);
+    let is_later = |other: &WorkRow| other.created_at >= row.created_at;
     row.table == WorkTable::Outbox
-        && others.any(|other| other.processed_at.is_none() && waits_for(other, row))
+        && others.any(|it| it.processed_at.is_none() && is_later(it) && waits_for(it, row, rules))
 }
 
 /// Keeps those of the rows behind `head` that still block once it has stopped blocking.
@@ -332,10 +334,16 @@ fn lane_status(
     match subject {
         Some(_) if is_head => LaneStatus::Blocked,
         Some((_, cause)) if cause.is_stalled() => LaneStatus::Stalled,
+        Some((facts, _)) if is_healthy_timer(facts) => LaneStatus::Moving,
         Some((_, cause)) if cause.needs_attention() => LaneStatus::Waiting,
         None if counts.waiting.is_none() => LaneStatus::Unknown,
         _ => LaneStatus::Moving,
     }
+}
+
+/// Whether the row is a timer, and not a park that looks like one.
+fn is_healthy_timer(facts: &RowFacts) -> bool {
+    facts.row.is_timer() && facts.wait.is_scheduled_by_application()
 }
 
 /// Selects the rows that wait for `head` from those that come after it.
@@ -346,7 +354,9 @@ fn list_followers(
 ) -> Vec<(WorkRow, Option<WaitLabel>)> {
     later_rows
         .iter()
-        .filter(|(facts, _)| facts.row.processed_at.is_none() && waits_for(&facts.row, head))
+        .filter(|(facts, _)| {
+            facts.row.processed_at.is_none() && waits_for(&facts.row, head, circumstances.rules)
+        })
         .map(|(facts, cause)| {
             let label = (cause.is_with_worker() || blocks_followers(facts, cause, circumstances))
                 .then(|| WaitLabel::new(facts, cause));
@@ -356,11 +366,12 @@ fn list_followers(
 }
 
 /// Whether a row that comes after `head` has to wait for it.
-fn waits_for(row: &WorkRow, head: &WorkRow) -> bool {
+fn waits_for(row: &WorkRow, head: &WorkRow, rules: Rules) -> bool {
     match row.table {
+        WorkTable::Outbox if rules.claims_by_position => !row.is_timer() && !head.is_timer(),
         // Rows that were stored at the same moment do not wait for each other.
         WorkTable::Outbox => row.created_at > head.created_at,
-        WorkTable::Inbox => row.is_unstored,
+        WorkTable::Inbox => row.inbox_line() == head.inbox_line(),
         WorkTable::Perspective => true,
     }
 }
@@ -370,7 +381,7 @@ fn diagnose_in_claim_order(
     mut rows: Vec<RowFacts>,
     circumstances: &ServiceCircumstances,
 ) -> Vec<(RowFacts, WaitCause)> {
-    rows.sort_by_key(claim_order);
+    rows.sort_by_key(|facts| claim_order(facts, circumstances.rules));
     rows.dedup_by_key(|facts| facts.row.message_id);
 
     rows.into_iter()
@@ -451,8 +462,8 @@ impl RequestedRow {
             return None;
         }
 
-        let blocker =
-            (self.is_behind_head && waits_for(row, subject)).then_some(subject.message_id);
+        let blocker = (self.is_behind_head && waits_for(row, subject, circumstances.rules))
+            .then_some(subject.message_id);
 
         Some(wording::describe_requested_row(
             &self.facts,
@@ -469,32 +480,33 @@ fn delays_publishing(cause: &WaitCause) -> bool {
 }
 
 /// Picks the subject of a lane without a head: a stalled row, else one that needs attention, else
-/// the first row. Among equals the requested row wins, because only the subject gets advice.
+/// the first row, and a timer only if it was requested or is alone. Among equals the requested row
+/// wins, because only the subject gets advice.
 fn subject_without_head(
     diagnosed_rows: &[(RowFacts, WaitCause)],
     requested_id: Option<Uuid>,
 ) -> Option<usize> {
-    if diagnosed_rows.is_empty() {
-        return None;
-    }
-
-    let best_where = |predicate: fn(&WaitCause) -> bool| {
-        let rows = diagnosed_rows.iter().enumerate();
-        rows.filter(|(_, (_, cause))| predicate(cause))
-            .min_by_key(|(_, (facts, _))| Some(facts.row.message_id) != requested_id)
-            .map(|(index, _)| index)
+    let rank = |(facts, cause): &(RowFacts, WaitCause)| {
+        let is_requested = Some(facts.row.message_id) == requested_id;
+        (
+            is_healthy_timer(facts) && !is_requested,
+            !cause.is_stalled(),
+            !cause.needs_attention(),
+            !(is_requested && cause.needs_attention()),
+        )
     };
-    best_where(WaitCause::is_stalled)
-        .or_else(|| best_where(WaitCause::needs_attention))
-        .or(Some(0))
+    (0..diagnosed_rows.len()).min_by_key(|&index| rank(&diagnosed_rows[index]))
 }
 
 /// The sort key for claims (facts §4): time, position and id, or the event id for projections.
-fn claim_order(facts: &RowFacts) -> (Option<Instant>, i64, Uuid) {
+fn claim_order(facts: &RowFacts, rules: Rules) -> (Option<Instant>, i64, Uuid) {
     let row = &facts.row;
     let position = facts.position.unwrap_or(i64::MAX);
     match row.event_id {
         Some(event) if row.table == WorkTable::Perspective => (None, position, event),
+        _ if row.table == WorkTable::Outbox && rules.claims_by_position => {
+            (None, position, row.message_id)
+        }
         _ => (Some(row.created_at), position, row.message_id),
     }
 }

@@ -36,7 +36,7 @@ pub use lane::{
     LaneCounts, LaneDiagnosis, LaneFacts, LaneStatus, StreamLane, blocks_followers, diagnose,
     is_blocking,
 };
-pub use outage::{BROKER_IS_UNREACHABLE, BrokerOutage, UnsentMessages};
+pub use outage::{BrokerOutage, OperatingMode, UnsentMessages};
 pub use remedy::{LaneAction, LaneRemedy, RemedyKind, advise_on_lane, advise_on_row};
 pub use survey::{LaneSurvey, SurveyScope, SurveyedStreams};
 pub use wording::describe_queue;

@@ -51,7 +51,9 @@ pub(super) fn build_notes(
         ));
     }
 
-    if head_facts.row.is_unstored && counts.followers >= Some(MANY_WAITING_EVENTS.cast_signed()) {
+    let has_leased_followers =
+        head_facts.row.is_unstored && !circumstances.rules.only_failures_hold();
+    if has_leased_followers && counts.followers >= Some(MANY_WAITING_EVENTS.cast_signed()) {
         notes.push(describe_narrowed_window());
     }
 
@@ -66,13 +68,24 @@ pub(super) fn build_notes(
     notes
 }
 
-/// Describes the rows that should still be parked.
+/// Describes the rows that should still be parked, or should still hold their stream.
 pub(super) fn describe_lost_parks(rows: &[(RowFacts, WaitCause)], now: Instant) -> Vec<String> {
     const MAX_DESCRIBED: usize = 2;
 
+    let describe = |(facts, _): &(RowFacts, WaitCause)| {
+        let id = facts.row.message_id;
+        match &facts.lost_park {
+            Some(park) => Some(park.describe_loss(id, now)),
+            None => facts.has_weak_park.then(|| {
+                format!(
+                    "The park of message {id} doesn't hold its stream. It was stored with SQL, by an \
+                     older whizbang or before an upgrade of the service."
+                )
+            }),
+        }
+    };
     rows.iter()
-        .filter_map(|(facts, _)| Some((facts.lost_park.as_ref()?, facts.row.message_id)))
-        .map(|(park, message_id)| park.describe_loss(message_id, now))
+        .filter_map(describe)
         .take(MAX_DESCRIBED)
         .collect()
 }

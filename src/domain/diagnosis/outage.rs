@@ -2,7 +2,7 @@
 //!
 //! A worker gives its transport nothing while that isn't ready. It keeps claiming and renewing, and
 //! records no error (facts §18.2). No table shows the state of the transport, so this is inferred
-//! from the outbox.
+//! from the outbox. An operating mode that holds the outbox looks the same.
 
 use uuid::Uuid;
 
@@ -11,6 +11,7 @@ use crate::base::instant::Instant;
 
 /// The conclusion, as a clause.
 pub const BROKER_IS_UNREACHABLE: &str = "the service probably can't reach its broker";
+pub const MODE_HOLDS_OUTBOX: &str = "the service's operating mode holds the outbox";
 
 /// One stream that doesn't move may well have a poison message.
 const MIN_STREAMS: i64 = 2;
@@ -31,18 +32,64 @@ pub struct UnsentMessages {
     pub has_unclaimed_rows: bool,
 }
 
-/// Evidence that the service can't send.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// An operating mode other than the normal one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OperatingMode {
+    pub name: String,
+    /// Who set it and why. The service records neither for a mode from its configuration.
+    pub actor: Option<String>,
+    pub reason: Option<String>,
+}
+
+impl OperatingMode {
+    /// Whether it is sure to hold the outbox. Other modes do so only in some set-ups.
+    fn always_holds_outbox(&self) -> bool {
+        self.name.eq_ignore_ascii_case("ReadOnly")
+    }
+
+    /// Names the mode and its origin, in a sentence.
+    pub fn describe(&self) -> String {
+        let origin = match (&self.actor, &self.reason) {
+            (Some(actor), Some(reason)) => format!(", which {actor} set (\"{reason}\")"),
+            _ => String::new(),
+        };
+        let effect = if self.always_holds_outbox() {
+            "holds"
+        } else {
+            "can hold"
+        };
+        format!(
+            "The service is in the operating mode {}{origin}, and that {effect} its outbox.",
+            self.name
+        )
+    }
+}
+
+/// Evidence that the service can't send, or doesn't on purpose.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokerOutage {
     /// One of the oldest messages that the service holds.
     pub message_id: Uuid,
+    /// Set if the mode explains it, and not the broker.
+    pub mode: Option<OperatingMode>,
     can_dead_letter: bool,
 }
 
 impl BrokerOutage {
+    /// The conclusion, as a clause.
+    pub fn cause(&self) -> &'static str {
+        match &self.mode {
+            Some(mode) if mode.always_holds_outbox() => MODE_HOLDS_OUTBOX,
+            Some(_) => "the service's operating mode probably holds the outbox",
+            None => BROKER_IS_UNREACHABLE,
+        }
+    }
+
     /// What the end of the outage will bring, in whole sentences.
-    pub fn forecast(self) -> &'static str {
-        if self.can_dead_letter {
+    pub fn forecast(&self) -> &'static str {
+        if self.mode.is_some() {
+            "Only the service can change its mode."
+        } else if self.can_dead_letter {
             "When the broker returns, the service may dead-letter some messages without sending \
              them. You can then replay those."
         } else {
@@ -51,19 +98,26 @@ impl BrokerOutage {
     }
 
     /// The evidence and the forecast, in sentences that follow one about the messages.
-    pub fn explain(self) -> String {
-        format!(
-            "They are leased and have no error. If this backlog isn't shrinking, \
-             {BROKER_IS_UNREACHABLE}. {}",
-            self.forecast()
-        )
+    pub fn explain(&self) -> String {
+        let evidence = match &self.mode {
+            Some(mode) => mode.describe(),
+            None => format!(
+                "They are leased and have no error. If this backlog isn't shrinking, \
+                 {BROKER_IS_UNREACHABLE}."
+            ),
+        };
+        format!("{evidence} {}", self.forecast())
     }
 }
 
 impl ServiceCircumstances {
     /// Sets [`broker_outage`](Self::broker_outage) or [`stuck_instance`](Self::stuck_instance) if
     /// these messages show either.
-    pub fn diagnose_unsent(&mut self, mut unsent: Vec<UnsentMessages>) {
+    pub fn diagnose_unsent(
+        &mut self,
+        mut unsent: Vec<UnsentMessages>,
+        mode: Option<OperatingMode>,
+    ) {
         unsent.retain(|held| self.is_live(held.instance_id));
         let Some(&oldest) = unsent.iter().min_by_key(|held| held.oldest_due_at) else {
             return;
@@ -75,15 +129,19 @@ impl ServiceCircumstances {
         // lease, and leaves the rest unclaimed meanwhile.
         let is_catching_up = oldest.has_unclaimed_rows && reclaimed_streams < MIN_STREAMS;
         // Rows that wait for their commit sequence look the same.
-        if is_catching_up || self.unstamped.first.is_some() {
+        let is_certain = mode
+            .as_ref()
+            .is_some_and(OperatingMode::always_holds_outbox);
+        if !is_certain && (is_catching_up || self.unstamped.first.is_some()) {
             return;
         }
 
-        if unsent.len() == 1 && self.claimer_count() > 1 {
+        if mode.is_none() && unsent.len() == 1 && self.claimer_count() > 1 {
             self.stuck_instance = Some(oldest);
-        } else if streams >= MIN_STREAMS {
+        } else if mode.is_some() || streams >= MIN_STREAMS {
             self.broker_outage = Some(BrokerOutage {
                 message_id: oldest.oldest_id,
+                mode,
                 can_dead_letter: self.rules.can_dead_letter,
             });
         }

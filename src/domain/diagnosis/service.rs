@@ -74,6 +74,7 @@ impl ServiceCircumstances {
             cause,
             WaitCause::AwaitsSequence { .. }
                 | WaitCause::BrokerDown { .. }
+                | WaitCause::HeldByMode
                 | WaitCause::Coalescing { .. }
                 | WaitCause::IdleWork { .. }
                 | WaitCause::Unclaimed(

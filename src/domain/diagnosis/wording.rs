@@ -6,7 +6,7 @@ use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::condition::LaneCondition;
 use super::lane::LaneDiagnosis;
-use super::outage::BROKER_IS_UNREACHABLE;
+use super::outage::{BROKER_IS_UNREACHABLE, MODE_HOLDS_OUTBOX};
 use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
@@ -69,7 +69,11 @@ pub(super) fn summarize_lane(lane: &LaneDiagnosis, circumstances: &ServiceCircum
         (LaneCondition::StuckButBypassed, _) => {
             "is not stuck, but other messages bypass one that needs attention".to_owned()
         }
-        (LaneCondition::Blocked, None) if facts.row.status.is_failed() => "is waiting".to_owned(),
+        (LaneCondition::Blocked, None)
+            if facts.row.status.is_failed() || *cause == WaitCause::AwaitsLock =>
+        {
+            "is waiting".to_owned()
+        }
         (LaneCondition::Blocked | LaneCondition::Working, None) => {
             "is waiting, and no action is needed".to_owned()
         }
@@ -213,6 +217,8 @@ fn describe_state(
         WaitCause::LiveLease { .. } => "is running".to_owned(),
         WaitCause::LateLease { .. } => "is late, although an instance has claimed it".to_owned(),
         WaitCause::BrokerDown { .. } => format!("hasn't been sent, and {BROKER_IS_UNREACHABLE}"),
+        WaitCause::HeldByMode => format!("hasn't been sent, and {MODE_HOLDS_OUTBOX}"),
+        WaitCause::AwaitsLock => "has left the inbox to wait for a lock".to_owned(),
         WaitCause::DeadLease(lease) => describe_dead_lease(lease, now),
         WaitCause::Unclaimed(unclaimed) => describe_unclaimed(unclaimed, now),
         WaitCause::InstanceStopped { .. } => {

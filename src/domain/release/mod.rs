@@ -3,13 +3,14 @@
 //! The catalog says only what exists. A rule often changes without a trace there, so a marker
 //! chooses a row of [`RELEASES`], and the row has the rules.
 
+pub mod hold;
 pub mod trial;
 pub mod version;
 
+use self::hold::HoldRule;
 use self::version::Version;
 use super::recorded::Recorded;
 use super::tables::{SourceTable, WorkTable};
-use crate::base::instant::Instant;
 
 /// Each release that changed a rule, oldest first, with an object that it was the first to have.
 const RELEASES: &[Release] = &[
@@ -48,6 +49,9 @@ const V0_958: Rules = Rules {
     sweep_keeps_held: false,
     follows_message: false,
     holds_stream: HoldRule::AnyFutureTime,
+    is_hold_certain: true,
+    lends_failed_bit: false,
+    claims_by_position: false,
     grouped_rows_block: false,
     stops_stream_at_failure: false,
     sorts_by_id: true,
@@ -60,6 +64,7 @@ const V0_958: Rules = Rules {
     counts_failures: false,
     clears_finished_rewinds: false,
     sweeps_exhausted_inbox_rows: false,
+    stalls_sagas: false,
 };
 
 const V0_1024: Rules = Rules {
@@ -93,6 +98,7 @@ const V0_2624: Rules = Rules {
 };
 
 const V0_4457: Rules = Rules {
+    lends_failed_bit: true,
     ignores_lapsed_owners: true,
     sweeps_exhausted_inbox_rows: true,
     ..V0_2624
@@ -100,6 +106,7 @@ const V0_4457: Rules = Rules {
 
 /// What `migrate run --stand-alone` creates. The alphas between 0.4521.0 and 0.8901.0 are like it.
 const STAND_ALONE: Rules = Rules {
+    lends_failed_bit: false,
     sorts_by_id: false,
     orders_by_version: true,
     clears_finished_rewinds: true,
@@ -108,6 +115,9 @@ const STAND_ALONE: Rules = Rules {
 
 const V0_8901: Rules = Rules {
     holds_stream: HoldRule::FailedAndFinite,
+    lends_failed_bit: true,
+    claims_by_position: true,
+    stalls_sagas: true,
     ..STAND_ALONE
 };
 
@@ -129,6 +139,13 @@ pub struct Rules {
     /// letter's id, and the dead letter stays at status 1 until the message has been handled.
     pub follows_message: bool,
     pub holds_stream: HoldRule,
+    /// False if that rule is only assumed and no trial has confirmed it, or if one has disproved it.
+    pub is_hold_certain: bool,
+    /// Whether our parks may give the failed bit to a row that hasn't failed.
+    pub lends_failed_bit: bool,
+    /// Whether the claims order outbox rows by their positions, projection items by their stream
+    /// versions, and unstored events also by their senders' versions (facts §4).
+    pub claims_by_position: bool,
     /// Whether an outbox row that waits to be grouped blocks its followers (facts §6.16).
     pub grouped_rows_block: bool,
     /// Whether the outbox's worker stops a stream when one of its messages fails (facts §18.1).
@@ -158,6 +175,9 @@ pub struct Rules {
     /// Whether maintenance dead-letters an inbox row that is past the limit of attempts, even while
     /// it is parked (facts §6.35).
     pub sweeps_exhausted_inbox_rows: bool,
+    /// Whether a saga that its watchdog gives up on is stalled, and an abandoned one has ended
+    /// (facts §1.15).
+    pub stalls_sagas: bool,
 }
 
 /// The rules of the oldest release.
@@ -178,7 +198,7 @@ impl Rules {
     pub fn has_claim_window(self, table: WorkTable) -> bool {
         match table {
             WorkTable::Outbox => self.has_outbox_window,
-            WorkTable::Inbox => false,
+            WorkTable::Inbox => self.only_failures_hold(),
             WorkTable::Perspective => self.has_projection_window,
         }
     }
@@ -187,27 +207,6 @@ impl Rules {
     /// or to hold them behind a stopped outbox row of their store call.
     pub fn sets_aside(self, table: WorkTable) -> bool {
         table == WorkTable::Outbox || self.has_claim_window(table)
-    }
-}
-
-/// Which outbox rows with a time ahead hold the later rows of their stream (facts §4).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum HoldRule {
-    AnyFutureTime,
-    /// Only a row that has the failed bit, and whose time isn't `infinity`.
-    FailedAndFinite,
-    /// The rule is only assumed, and no trial has confirmed it.
-    Unknown,
-}
-
-impl HoldRule {
-    /// Whether a row that is postponed until this time holds its stream, if that is known.
-    pub fn holds(self, has_failed: bool, until: Instant) -> Option<bool> {
-        match self {
-            Self::AnyFutureTime => Some(true),
-            Self::FailedAndFinite => Some(has_failed && until != Instant::Infinity),
-            Self::Unknown => None,
-        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! The built-in mapping for the library's own sagas (package Whizbang.Sagas, facts §1.15).
 //!
-//! Such a saga is a fan-out of items. A *watchdog* completes it, or abandons it if its items stop
-//! making progress. The watchdog runs whenever one of its scheduled messages, a *tick*, arrives.
+//! Such a saga is a fan-out of items. A *watchdog* completes it, or gives up if its items stop making
+//! progress. The watchdog runs whenever one of its scheduled messages, a *tick*, arrives.
 
 use std::time::Duration;
 
@@ -10,13 +10,15 @@ use super::stuck::{SagaJudgement, StuckCriterion, StuckReason, elapsed_suffix};
 use super::{Saga, SagaDefinition, SagaMessageMatch};
 use crate::base::instant::Instant;
 
-/// The state of a saga that its watchdog gave up on.
+/// The state of a saga that its watchdog gave up on, before 0.8901.0 and from then on.
 pub const ABANDONED: &str = "Abandoned";
-/// The state of a saga whose compensation was signalled. It can never commit.
-pub const ROLLED_BACK: &str = "RolledBack";
+pub const STALLED: &str = "Stalled";
+/// The states of a saga whose compensation was signalled. It can never commit.
+const ROLLED_BACK_STATES: [&str; 3] = ["RolledBack", "Canceled", "AbandonedAtDeadline"];
 /// The states in which the library has ended a saga, or probably has, but its document doesn't say
 /// how.
-const INCONCLUSIVE_STATES: [&str; 3] = [
+const INCONCLUSIVE_STATES: [&str; 4] = [
+    "Closed",
     "CompletionDispatched",
     "OutcomeSignalled",
     "ProbablyComplete",
@@ -36,10 +38,12 @@ impl SagaDefinition {
     /// The mapping for the library's sagas of one name. The store supplies the query.
     pub fn for_library(name: String) -> Self {
         let states = |names: &[&str]| names.iter().map(|&name| name.to_owned()).collect();
-        let conclusive = ["Completed", "CompletedWithFailures", "Failed", ROLLED_BACK];
+        let conclusive = ["Completed", "CompletedWithFailures", "Failed"];
         Self {
             name,
-            terminal: states(&[&conclusive[..], &INCONCLUSIVE_STATES].concat()),
+            terminal: states(
+                &[&conclusive[..], &ROLLED_BACK_STATES, &INCONCLUSIVE_STATES].concat(),
+            ),
             succeeded: states(&["Completed"]),
             inconclusive: states(&INCONCLUSIVE_STATES),
             no_progress_limit: Some(NO_PROGRESS_LIMIT),
@@ -64,7 +68,7 @@ enum WatchdogState {
     GaveUp {
         needs_reset: bool,
     },
-    /// A re-drive has removed its claim, but the saga's status is still `Abandoned`.
+    /// A re-drive has removed its claim, but the saga's status still says that it gave up.
     NotReset {
         has_tick: bool,
     },
@@ -77,14 +81,22 @@ impl WatchdogState {
         let has_tick = flag("watched").unwrap_or(true);
 
         match (saga.state.as_deref(), flag("has_abandonment_claim")) {
-            (Some(ABANDONED), Some(false)) => Self::NotReset { has_tick },
-            (Some(ABANDONED), _) => Self::GaveUp {
+            (Some(ABANDONED | STALLED), Some(false)) => Self::NotReset { has_tick },
+            (Some(ABANDONED | STALLED), _) => Self::GaveUp {
                 needs_reset: flag("needs_reset").unwrap_or(true),
             },
             _ if has_tick => Self::Watching,
             _ => Self::Absent,
         }
     }
+}
+
+pub fn is_rolled_back(state: Option<&str>) -> bool {
+    state.is_some_and(|state| ROLLED_BACK_STATES.contains(&state))
+}
+
+fn is_stalled(saga: &Saga) -> bool {
+    saga.state.as_deref() == Some(STALLED)
 }
 
 /// Reads a column of library/sagas.sql.
@@ -133,6 +145,9 @@ pub(super) fn judge(
         WatchdogState::NotReset { has_tick: true } => {
             Some(("it was re-driven, but not reset", saga.updated_at))
         }
+        WatchdogState::GaveUp { .. } | WatchdogState::NotReset { .. } if is_stalled(saga) => {
+            Some(("the watchdog gave up on it", saga.updated_at))
+        }
         WatchdogState::GaveUp { .. } | WatchdogState::NotReset { .. } => {
             Some(("the watchdog abandoned it", saga.updated_at))
         }
@@ -169,6 +184,18 @@ pub fn stuck_advice(saga: &Saga, has_dead_tick: bool) -> &'static str {
     let has_total = SagaItemCounts::from_row(&saga.other_columns).total > 0;
 
     match WatchdogState::of(saga) {
+        WatchdogState::GaveUp { needs_reset: true } if is_stalled(saga) => {
+            "Fix its failing messages. Then, from the service's C# code, reset the saga to Running \
+             and call ReDriveStalledSagaAsync, or end it with CancelSagaAsync."
+        }
+        WatchdogState::GaveUp { needs_reset: false } if is_stalled(saga) => {
+            "Fix its failing messages. Then, from the service's C# code, call \
+             ReDriveStalledSagaAsync, or end the saga with CancelSagaAsync."
+        }
+        WatchdogState::NotReset { has_tick: false } if is_stalled(saga) => {
+            "It has no stall claim, so ReDriveStalledSagaAsync would do nothing. Reset it to \
+             Running from the service's C# code."
+        }
         WatchdogState::GaveUp { needs_reset: true } => {
             "Fix its failing messages. Then, from the service's C# code, reset the saga to Running \
              and call ReDriveAbandonedSagaAsync."

@@ -43,6 +43,8 @@ fn describe_work_row(row: &WorkRow) -> String {
         "refused"
     } else if row.processed_at.is_some() {
         "processed"
+    } else if row.awaited_lock.is_some() {
+        "waiting for a lock"
     } else if row.is_parked() {
         "parked"
     } else if row.awaits_stream_head() {

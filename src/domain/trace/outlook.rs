@@ -86,7 +86,9 @@ impl MessageTrace {
     }
 
     fn queue_outlook(&self, row: &WorkRow, wait: &RowWait, now: Instant) -> QueueOutlook {
-        if row.was_refused() {
+        if let Some(wait) = row.describe_lock_wait(now) {
+            QueueOutlook::new("is waiting for a lock", wait)
+        } else if row.was_refused() {
             QueueOutlook::new(
                 "was refused",
                 "Its stream refused the event, so it never ran. Maintenance will delete the row.",

@@ -7,6 +7,7 @@ use crate::base::duration::format_coarse;
 use crate::base::text::counted;
 use crate::domain::check::CheckState;
 use crate::domain::claim_window::BusyCause;
+use crate::domain::diagnosis::WaitCause;
 use crate::domain::recovery_policy::longest_wait_if_busy;
 use crate::domain::tables::WorkTable;
 use crate::error::ExitStatus;
@@ -15,6 +16,7 @@ use crate::monitoring::health::CheckResult;
 use crate::output::format::{Field, NestedRows, fields};
 use crate::store::service::dead_letters::totals::DeadLetterVitals;
 use crate::store::service::partial_reads::TablePart;
+use crate::store::service::streams::BlockedLaneHead;
 
 /// A problem that needs an operator, with the command to start with.
 pub struct AttentionItem<'f> {
@@ -271,8 +273,12 @@ pub fn describe_automatic_retries(vitals: &ServiceVitals) -> Option<String> {
         return None;
     }
 
+    // A message that waits for a lock isn't retried, and may wait indefinitely.
+    let awaits_lock =
+        |lane: &BlockedLaneHead| vitals.diagnose_lane(lane) == Some(WaitCause::AwaitsLock);
     let stream_count = vitals
         .survey()
+        .filter(|_| !vitals.lanes().iter().any(awaits_lock))
         .map_or(0, |survey| survey.streams.resuming_count());
     let dead_letter_count = vitals
         .dead_letters
@@ -315,7 +321,7 @@ pub fn describe_slow_retries(vitals: &ServiceVitals) -> Option<String> {
     let service = vitals.service.as_str();
     let (blocked, way_out) = match vitals.busy_cause? {
         BusyCause::Behind(event) => (event.describe_followers(), event.describe_ways_out(service)),
-        BusyCause::BlockedIn(WorkTable::Outbox) => {
+        BusyCause::BlockedIn(WorkTable::Outbox | WorkTable::Inbox) => {
             let set_aside = command!("stream set-aside").for_service(service);
             (
                 "blocked messages".to_owned(),

@@ -191,7 +191,7 @@ impl ServiceCache {
         if !mem::replace(&mut self.has_looked_for_outage, true) {
             delays::look_for_outage(tx, circumstances).await.ok()?;
         }
-        circumstances.broker_outage
+        circumstances.broker_outage.clone()
     }
 
     pub async fn streams(&mut self, tx: &mut ReadTx<'_>) -> Result<&BlockedLanes> {

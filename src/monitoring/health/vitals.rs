@@ -73,6 +73,7 @@ enum DelayCause {
         is_stuck: bool,
     },
     NoStream,
+    Lock,
     /// An instance holds it.
     Unfinished,
     Overload,
@@ -181,6 +182,7 @@ impl ServiceVitals {
             }
             DelayCause::Blocker { .. } => "they are blocked by another message in their stream",
             DelayCause::NoStream => "they have no stream, so they may never run",
+            DelayCause::Lock => "they wait for a lock",
             DelayCause::Unfinished => "an instance has claimed them, but hasn't finished them",
             DelayCause::Overload => "the instances are not keeping up",
         };
@@ -207,23 +209,35 @@ impl ServiceVitals {
             // A head that was left behind counts as waiting itself.
             let since = match self.diagnose_lane(lane) {
                 Some(WaitCause::SetAside(_)) => Some(lane.position.since),
-                _ => lane.oldest_follower_at,
+                _ => lane.followers_wait_since,
             };
             lane.position.table == table.wh_name() && since == Some(waiting_since)
         };
-        let is_oldest_without_stream = |lane: &BlockedLaneHead| {
-            lane.position.since == waiting_since
-                && self.diagnose_lane(lane) == Some(WaitCause::Obstructed(ClaimObstacle::NoStream))
+        let is_oldest_with = |cause: WaitCause| {
+            let mut oldest = self
+                .lanes()
+                .iter()
+                .filter(|it| it.position.since == waiting_since);
+            oldest.any(|lane| self.diagnose_lane(lane).as_ref() == Some(&cause))
         };
+        // Its blocker may be among the lanes that weren't fetched.
+        let has_other_lanes = self
+            .survey()
+            .is_some_and(|it| it.total > MAX_FETCHED_STREAMS);
 
-        if let Some(lane) = self.lanes().iter().find(blocks_oldest) {
+        if is_oldest_with(WaitCause::AwaitsLock) {
+            Some(DelayCause::Lock)
+        } else if let Some(lane) = self.lanes().iter().find(blocks_oldest) {
             let is_stuck = self
                 .diagnose_lane(lane)
                 .is_none_or(|cause| cause.is_stalled());
             Some(DelayCause::Blocker { is_stuck })
-        } else if self.lanes().iter().any(is_oldest_without_stream) {
+        } else if is_oldest_with(WaitCause::Obstructed(ClaimObstacle::NoStream)) {
             Some(DelayCause::NoStream)
-        } else if self.partial_tables.contains(&TablePart::Outbox) || self.has_crowded_queue() {
+        } else if self.partial_tables.contains(&TablePart::Outbox)
+            || self.has_crowded_queue()
+            || has_other_lanes
+        {
             None
         } else if self.is_holding_everything(table) {
             Some(DelayCause::Unfinished)

@@ -70,7 +70,7 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
             "It has kept failing for {}, so a system that it depends on may be down.",
             format_largest_unit(time)
         ));
-    } else if !matches!(cause, WaitCause::BrokerDown { .. }) {
+    } else if !matches!(cause, WaitCause::BrokerDown { .. } | WaitCause::HeldByMode) {
         screen.lines(error_cause.map(|it| it.advice(facts.row.error.as_deref())));
     }
     screen.lines(lane.advice.outlook.clone());
@@ -124,7 +124,17 @@ pub fn subject_entry(lane: &LaneDiagnosis, layout: &Layout) -> Option<Entry> {
                 parking.actor
             );
             match cause {
-                WaitCause::RetryScheduled(_) => format!("{parked}, {label}"),
+                _ if facts.has_weak_park => format!("{parked}, holds nothing"),
+                WaitCause::RetryScheduled(_) if facts.has_no_attempts_left() => {
+                    format!("{parked}, {label}")
+                }
+                WaitCause::RetryScheduled(at) => {
+                    let end = WaitLabel {
+                        words: "runs",
+                        at: Some(*at),
+                    };
+                    format!("{parked}, {}", format_label(end, layout))
+                }
                 _ => parked,
             }
         }
@@ -138,7 +148,10 @@ pub fn subject_entry(lane: &LaneDiagnosis, layout: &Layout) -> Option<Entry> {
         }
         (
             None,
-            WaitCause::Unclaimed(_) | WaitCause::LateLease { .. } | WaitCause::BrokerDown { .. },
+            WaitCause::Unclaimed(_)
+            | WaitCause::LateLease { .. }
+            | WaitCause::BrokerDown { .. }
+            | WaitCause::HeldByMode,
         ) => {
             format!(
                 "{label}, stored {}",

@@ -10,7 +10,7 @@ use crate::base::ids::parse_uuid;
 use crate::base::sentences::as_sentence;
 use crate::domain::objection::Warning;
 use crate::domain::saga::closed::{MessageIdentity, MessageSaga, MessageSagas};
-use crate::domain::saga::library::{ABANDONED, ROLLED_BACK};
+use crate::domain::saga::library::{ABANDONED, STALLED, is_rolled_back};
 use crate::domain::saga::{Saga, SagaDefinition, SagaMessageMatch, SagaStatus};
 use crate::error::{Error, Result};
 use crate::store::postgres::read::ReadTx;
@@ -262,7 +262,13 @@ fn library_warning(
             "Their sagas were abandoned, and must be re-driven to finish.",
         ));
     }
-    if state == ROLLED_BACK {
+    if state == STALLED {
+        return Some(Warning::new(
+            format!("Its saga ({name} {saga_id}) has stalled, and must be re-driven to finish."),
+            "Their sagas have stalled, and must be re-driven to finish.",
+        ));
+    }
+    if is_rolled_back(Some(state)) {
         return Some(Warning::new(
             format!(
                 "Its saga ({name} {saga_id}) was rolled back, so this may redo work that was \

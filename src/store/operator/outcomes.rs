@@ -177,6 +177,7 @@ async fn fetch_rules(tx: &mut ReadTx<'_>, histories: &[MessageHistory]) -> Resul
     if !histories.iter().any(is_received) {
         return Ok(rules);
     }
+    crate::store::service::work_rows::note_hidden_lock_waiters(tx);
 
     if tx.capabilities().has_table("wh_message_associations") {
         let query = statement(HANDLED);

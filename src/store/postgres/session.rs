@@ -380,7 +380,7 @@ impl Store {
         capabilities.has_partial_view = self.partial_view && access == TxAccess::Read;
         capabilities.configured_limits = self.attempt_limits;
         let rules = &mut capabilities.rules;
-        rules.holds_stream = self.trial_memory.vet_hold_rule(rules.holds_stream);
+        rules.is_hold_certain = self.trial_memory.is_hold_certain(rules.holds_stream);
         self.on_standby = capabilities.is_standby;
         if capabilities.dead_letters_in_public || capabilities.service == "public" {
             self.services_using_public

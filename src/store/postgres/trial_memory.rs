@@ -3,7 +3,7 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use crate::domain::release::HoldRule;
+use crate::domain::release::hold::HoldRule;
 use crate::domain::release::trial::{TrialResults, TrialRule, TrialVerdict};
 use crate::domain::release::version::ServiceVersion;
 
@@ -33,20 +33,20 @@ impl TrialMemory {
         self.lock().results.contains_key(&rule)
     }
 
-    /// What a change may promise about holding a stream, if `rule` is that of the service's release.
+    /// Whether a change may promise that a stream is held, if `rule` is that of the service's release.
     ///
     /// An assumed rule that a fetch can show has to be confirmed. A requester can't try it, and
     /// never sees the warnings of its runner.
-    pub fn vet_hold_rule(&self, rule: HoldRule) -> HoldRule {
+    pub fn is_hold_certain(&self, rule: HoldRule) -> bool {
         let findings = self.lock();
         let version = findings.version.as_ref();
         let needs_confirmation = rule == HoldRule::FailedAndFinite
             && version.is_some_and(ServiceVersion::has_assumed_rules);
 
         match findings.results.get(&TrialRule::StreamHold) {
-            Some(TrialVerdict::Disproved(_)) => HoldRule::Unknown,
-            Some(TrialVerdict::NotTried) | None if needs_confirmation => HoldRule::Unknown,
-            _ => rule,
+            Some(TrialVerdict::Disproved(_)) => false,
+            Some(TrialVerdict::NotTried) | None => !needs_confirmation,
+            Some(TrialVerdict::Confirmed) => true,
         }
     }
 

@@ -222,23 +222,6 @@ async fn insert_stream(db: &TestDatabase, head: Row) -> String {
 }
 
 #[suite::test(era(V0_8901))]
-async fn a_park_promises_to_hold_its_stream_only_where_the_release_does(db: TestDatabase) {
-    let mut screens = Screens::new();
-    let untried = insert_stream(&db, Row::outbox()).await;
-    let failed = insert_stream(&db, Row::outbox().attempts(1).failed("boom")).await;
-    let paused = insert_stream(&db, Row::outbox()).await;
-
-    for args in [
-        &["park", &untried, "--until", "+1h"][..],
-        &["park", &failed, "--until", "+1h"],
-        &["park", &failed],
-        &["stream", "park", &paused],
-    ] {
-        screens.add(&change(&db, args).run().expect_status(0));
-    }
-}
-
-#[suite::test(era(V0_8901))]
 async fn a_hold_does_not_promise_to_outlast_the_restore_of_an_archive(db: TestDatabase) {
     let letter = DeadLetter::outbox_since_0_2624().column("failure_reason", 27);
     let letter = db.insert(letter).await.to_string();

@@ -1,5 +1,6 @@
 //! `park`.
 
+mod holds;
 mod unpark;
 
 use serde_json::json;
@@ -9,13 +10,14 @@ use crate::cross_cutting::work_rows::{fetch_column, first_item, item_codes, run_
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::{RowOutcome, Worker};
 
 #[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_parked_outbox_row_blocks_its_followers_until_it_is_unparked(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::V0_4521]);
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-2m")).await;

@@ -98,7 +98,8 @@ async fn the_histogram_groups_by_each_dimension(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era)]
+/// On later releases, the failed bit without an error is left by a park, and is no failure.
+#[suite::test(any_era(V0_1024, V0_2603, StandAlone))]
 async fn errors_that_differ_by_numbers_have_one_signature(db: TestDatabase) {
     for order in 0..3 {
         let error = format!(

@@ -140,7 +140,7 @@ async fn a_park_holds_back_the_later_messages_of_its_store_call(db: TestDatabase
 
 #[suite::test(any_era(V0_1024, StandAlone))]
 async fn the_rest_of_a_store_call_waits_for_the_back_off_after_a_park(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::V0_4521]);
     let mut worker = Worker::start(&db).await;
     let failed = |wait| Row::outbox().failed("refused").scheduled_in(wait);
     let rows = [failed("4m"), failed("2m"), Row::outbox()];
@@ -185,7 +185,7 @@ async fn a_stolen_message_and_its_followers_may_still_be_sent(db: TestDatabase) 
         ids.push(db.insert(row.leased_by(instance, "4m")).await);
     }
 
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::V0_4521]);
     screens.add(&run(
         &db,
         &format!("park {} --steal --reason r --yes", ids[0]),

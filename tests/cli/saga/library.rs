@@ -568,3 +568,32 @@ async fn a_saga_whose_claim_may_be_pruned_is_probably_complete_once_its_items_ha
     let ended = rows(run(&db, "", &["saga", "show", &sagas[0]]).expect_status(0));
     assert_eq!(ended[0]["state"], "ProbablyComplete");
 }
+
+#[suite::test(era(V0_8901))]
+async fn a_stalled_saga_is_stuck_and_a_closed_run_never_is(db: TestDatabase) {
+    create_tables(&db).await;
+    let cases: [(i32, &[&str], &str, &str); 7] = [
+        (8, &["abandoned"], "Stalled", "running"),
+        (1, &["abandoned"], "Stalled", "running"),
+        // This one stalled before an upgrade, when that was called abandoned.
+        (6, &["abandoned"], "Stalled", "running"),
+        (6, &["abandoned", "closed"], "AbandonedAtDeadline", "failed"),
+        (7, &["closed"], "Canceled", "failed"),
+        (1, &["closed"], "Closed", "ended"),
+        (8, &["abandoned", "closed"], "Closed", "ended"),
+    ];
+
+    for (status, claims, state, standing) in cases {
+        let saga = insert_variant(&db, json!({"Status": status})).await;
+        for kind in claims {
+            claim(&db, kind, saga).await;
+        }
+
+        let shown = show(&db, saga);
+        assert_eq!(shown["state"], state, "{status} {claims:?}");
+        assert_eq!(shown["standing"], standing, "{status} {claims:?}");
+        let has_advice = shown.to_string().contains("ReDriveStalledSagaAsync");
+        assert_eq!(has_advice, state == "Stalled", "{shown}");
+    }
+    assert_eq!(rows(run(&db, "", &["saga", "stuck"])).len(), 3);
+}

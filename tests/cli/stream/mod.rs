@@ -15,6 +15,7 @@ mod perspective;
 mod screens;
 mod show;
 mod streamless_rows;
+mod waits_on_purpose;
 mod without_audit_log;
 
 use std::collections::BTreeSet;

@@ -98,7 +98,8 @@ async fn further_blockers_keep_blocking(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     let row = |at: &str| Row::outbox().stream(stream).at(at);
-    db.insert(row("-9m").scheduled_in("4m")).await;
+    db.insert(row("-9m").failed("boom").scheduled_in("4m"))
+        .await;
 
     let between = db.insert(row("-8m")).await;
     let second = db.insert(row("-7m").parked()).await;

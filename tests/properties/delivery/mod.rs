@@ -24,7 +24,7 @@ const RUNS: u64 = 4;
 
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn requeued_messages_arrive_in_order_and_whole(db: TestDatabase) {
     let mut checked_count = 0;
@@ -41,7 +41,7 @@ async fn requeued_messages_arrive_in_order_and_whole(db: TestDatabase) {
 /// Covers what random runs rarely hit: the head of a stream returns while the rest is ready to run.
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn a_claim_in_the_middle_of_a_change_overtakes_nothing(db: TestDatabase) {
     let worker = WorkerTiming::BeforeCommit;
@@ -77,7 +77,7 @@ async fn a_claim_in_the_middle_of_a_change_overtakes_nothing(db: TestDatabase) {
 /// Covers a whole stream that dies, and returns in one transaction or one message at a time.
 #[suite::test(
     quick,
-    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone)
+    each_era(V0_962, V0_1024, V0_2603, V0_2624, V0_4521, StandAlone, V0_8901)
 )]
 async fn a_dead_stream_returns_in_its_order(db: TestDatabase) {
     let all_die = Step::Work {

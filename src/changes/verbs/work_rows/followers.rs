@@ -9,7 +9,8 @@ use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::domain::change::PlannedItem;
 use crate::domain::claim_window::{
-    MANY_WAITING_EVENTS, crowded_from, describe_narrowed_window, set_aside_forecast,
+    MANY_WAITING_EVENTS, crowded_from, describe_later_followers, describe_narrowed_window,
+    set_aside_forecast,
 };
 use crate::domain::effect::Effect;
 use crate::domain::followers::{self, BlockingImpact, NextBlocker, QueuedRow};
@@ -18,7 +19,7 @@ use crate::domain::overtaking;
 use crate::domain::release::Rules;
 use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::WorkRow;
+use crate::domain::work_row::{InboxLine, WorkRow};
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::work_rows::followers as store;
@@ -93,6 +94,12 @@ impl StreamQueues {
         self.follower_count(row).is_none_or(|count| count > 0)
     }
 
+    /// Whether messages may wait behind an inbox row without a lease, so that maintenance deletes
+    /// them too.
+    pub fn leaves_followers_unleased(&self, row: &WorkRow) -> bool {
+        self.rules.only_failures_hold() && row.can_have_followers() && self.may_have_followers(row)
+    }
+
     /// The earlier rows of an outbox row's store call that are postponed. The service doesn't make it
     /// wait for those.
     fn postponed_in_same_call(&self, row: &WorkRow) -> Vec<&QueuedRow> {
@@ -137,22 +144,32 @@ impl StreamQueues {
         followers
     }
 
-    /// Says what postponing a row until this time does to other messages.
+    /// Whether a postponed row fails to hold later ones, if it `has_failed_bit` or not.
+    pub fn lets_pass(&self, row: &WorkRow, has_failed_bit: bool) -> bool {
+        self.rules.needs_failed_bit(row.table) && !has_failed_bit && !row.is_unstored
+    }
+
+    /// Says what postponing a row does to other messages, if it then `has_failed_bit` or not.
     ///
     /// The effect announces that its followers are set aside, and is `None` if that depends on
     /// the rest of the queue.
     pub fn describe_postponing(
         &self,
         row: &WorkRow,
-        until: Instant,
+        has_failed_bit: bool,
     ) -> (Option<Effect>, Vec<Warning>) {
+        if self.lets_pass(row, has_failed_bit) {
+            let warning = row.stream_id.map(|_| not_blocking_warning());
+            return (None, Vec::from_iter(warning));
+        }
+
         let sets_aside = self.rules.has_claim_window(row.table)
             && self.follower_count(row) >= Some(crowded_from(row.table).unsigned_abs());
         let price =
             (sets_aside && row.table == WorkTable::Perspective).then(overtaking::set_aside_warning);
 
         let warnings = [
-            self.blocking_warning(row, until),
+            self.blocking_warning(row),
             self.leased_followers_warning(row),
             self.narrowed_window_warning(row),
             price,
@@ -165,33 +182,30 @@ impl StreamQueues {
 
     /// Builds the warning for scheduling a row for later: either the followers that it blocks, or
     /// that later messages can overtake it.
-    fn blocking_warning(&self, row: &WorkRow, until: Instant) -> Option<Warning> {
+    fn blocking_warning(&self, row: &WorkRow) -> Option<Warning> {
         // A row without a stream has no followers.
         row.stream_id?;
         if row.coalesce_group.is_some() {
             return None;
         }
 
-        let stream = match row.table {
-            WorkTable::Inbox if row.is_unstored && self.rules.sorts_by_id => {
+        let stream = match (row.table, row.inbox_line()) {
+            (WorkTable::Perspective, _) => return Some(overtaking::projection_warning()),
+            (WorkTable::Inbox, None) => return Some(not_blocking_warning()),
+            (WorkTable::Inbox, _) if self.rules.sorts_by_id => {
                 return Some(overtaking::unstored_event_warning());
             }
-            WorkTable::Inbox if row.is_unstored => "the later events of its stream",
-            WorkTable::Inbox => return Some(not_blocking_warning()),
-            WorkTable::Outbox => match self.rules.holds_stream.holds(row.status.is_failed(), until)
-            {
-                Some(true) => "its stream",
-                Some(false) => return Some(not_blocking_warning()),
-                None => {
-                    return Some(Warning::new(
-                        "Later messages may run before it, because whizbang can't confirm what \
-                             holds a stream on this release.",
-                        "Later messages may run before them, because whizbang can't confirm what \
-                             holds a stream on this release.",
-                    ));
-                }
-            },
-            WorkTable::Perspective => return Some(overtaking::projection_warning()),
+            _ if !self.rules.is_hold_certain && !row.is_unstored => {
+                return Some(Warning::new(
+                    "Later messages may run before it, because whizbang can't confirm what holds a \
+                     stream on this release.",
+                    "Later messages may run before them, because whizbang can't confirm what holds \
+                     a stream on this release.",
+                ));
+            }
+            (WorkTable::Inbox, Some(InboxLine::Commands)) => "the later commands of its stream",
+            (WorkTable::Inbox, _) => "the later events of its stream",
+            (WorkTable::Outbox, _) => "its stream",
         };
 
         let waiting_count = self
@@ -235,7 +249,16 @@ impl StreamQueues {
         let has_many = self
             .follower_count(row)
             .is_none_or(|count| count >= MANY_WAITING_EVENTS);
-        (row.is_unstored && has_many).then(|| Warning::general(describe_narrowed_window()))
+        (row.is_unstored && has_many && !self.rules.only_failures_hold())
+            .then(|| Warning::general(describe_narrowed_window()))
+    }
+
+    /// Warns about parking a message whose stream seems to be active, because others wait behind it.
+    pub fn later_followers_warning(&self, row: &WorkRow) -> Option<Warning> {
+        let is_at_risk = row.table != WorkTable::Perspective
+            && self.rules.has_claim_window(row.table)
+            && self.follower_count(row) > Some(0);
+        is_at_risk.then(|| Warning::general(describe_later_followers(row.table)))
     }
 
     /// Warns if the followers of a row may run before it once it is due.
@@ -293,10 +316,11 @@ impl StreamQueues {
 
     /// Whether the row can block its stream.
     ///
-    /// On most releases, a row that waits to be grouped cannot (facts §6.16).
+    /// A timer cannot, and on most releases neither can a row that waits to be grouped
+    /// (facts §6.16).
     fn can_block(&self, row: &WorkRow) -> bool {
         let is_queued = row.coalesce_group.is_none() || self.rules.grouped_rows_block;
-        row.can_have_followers() && is_queued
+        row.can_have_followers() && is_queued && !row.is_timer()
     }
 
     /// Warns if a row's followers won't run with it, because some of them are parked too.
@@ -356,9 +380,9 @@ fn not_blocking_warning() -> Warning {
 
 /// Warns about rows that stay blocked even after all ready items are changed.
 pub fn warn_about_blockers(planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {
-    // A row that is due blocks no other.
+    // A row that is due blocks no other, and neither does one that becomes a timer again.
     let claimable: BTreeSet<Uuid> = ready_rows(planned, overrides)
-        .filter(|facts| facts.will_be_due())
+        .filter(|facts| facts.will_be_due() || facts.will_let_followers_pass())
         .map(|facts| facts.row.message_id)
         .collect();
 

@@ -202,7 +202,13 @@ fn plan_row(
 
     let mut objections = Vec::new();
     let mut warnings = Vec::new();
-    if row.was_refused() {
+    if let Some(lock) = &row.awaited_lock {
+        let message = format!(
+            "It has left the inbox to wait for the lock {lock}, and can't be changed until it is \
+             back."
+        );
+        objections.push(Objection::new(ObjectionCode::MovedOn, message));
+    } else if row.was_refused() {
         let message = format!(
             "Its stream refused the event, so it never ran and is now a dead letter. See {}.",
             command!("dlq show {id}")

@@ -132,6 +132,10 @@ async fn find_ended_postponements(
             .map(|(it, _)| it)
             .filter(|it| ends(facts, Some(it.until)));
         facts.ended_postponements = ended.collect();
+        // Someone who has repaired their park has two.
+        facts.ended_postponements.dedup_by(|a, b| {
+            (a.kind, a.until, &a.actor, &a.role) == (b.kind, b.until, &b.actor, &b.role)
+        });
     }
     Ok(())
 }

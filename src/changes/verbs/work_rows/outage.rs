@@ -2,6 +2,7 @@
 
 use super::rows;
 use super::rule::PlannedRow;
+use crate::base::sentences::as_sentence;
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::Warning;
 use crate::domain::work_row::WorkRow;
@@ -21,9 +22,10 @@ pub async fn warn_about_unsent(
 
     let mut circumstances = streams::fetch_circumstances(tx).await?;
     delays::look_for_outage(tx, &mut circumstances).await?;
-    if circumstances.broker_outage.is_none() {
+    let Some(outage) = circumstances.broker_outage else {
         return Ok(());
-    }
+    };
+    let cause = as_sentence(outage.cause());
 
     for item in planned {
         if item
@@ -32,8 +34,8 @@ pub async fn warn_about_unsent(
             .is_some_and(|facts| is_suspect(&facts.row))
         {
             item.warnings.push(Warning::new(
-                "It hasn't failed. The service probably can't reach its broker.",
-                "They haven't failed. The service probably can't reach its broker.",
+                format!("It hasn't failed. {cause}"),
+                format!("They haven't failed. {cause}"),
             ));
         }
     }

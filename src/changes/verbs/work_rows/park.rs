@@ -152,14 +152,14 @@ impl WorkRowRule for ParkRule {
         tx: &mut ReadTx<'_>,
         planned: &mut [PlannedItem<PlannedRow>],
     ) -> Result<()> {
-        let until = self.until.at().unwrap_or(Instant::Infinity);
+        let requested = self.until.at().unwrap_or(Instant::Infinity);
         let retention = retention::fetch_inbox_retention(tx, planned).await?;
 
         let role = &tx.capabilities().session_role.clone();
         let is_own_park = |it: &Postponement| {
             it.kind == PostponementKind::Parked && self.releaser.operator.has_made(it, role)
         };
-        let waiting = work_rows::rows(planned).filter(|row| row.scheduled_for >= Some(until));
+        let waiting = work_rows::rows(planned).filter(|row| row.scheduled_for >= Some(requested));
         let waiting = Vec::from_iter(waiting.map(|row| row.message_id));
         let history = ScheduleHistory::fetch(tx, &waiting).await?;
 
@@ -172,14 +172,19 @@ impl WorkRowRule for ParkRule {
             let until = postponements
                 .iter()
                 .filter(|(it, _)| it.kind == PostponementKind::Scheduled)
-                .fold(until, |until, (it, _)| until.max(it.until));
+                .fold(requested, |until, (it, _)| until.max(it.until));
 
             let longer_park = postponements
                 .iter()
                 .map(|(it, _)| it)
                 .filter(|it| it.until > until && self.releaser.keeps_park(it, role))
                 .max_by_key(|it| it.until);
-            facts.new_schedule = Some(longer_park.map_or(until, |it| it.until));
+            let schedule = longer_park.map_or(until, |it| it.until);
+            facts.new_schedule = Some(schedule);
+            // A timer that outlasts the park mustn't hold its stream for all that time.
+            if until == requested || longer_park.is_some() {
+                facts.has_failed_bit |= tx.rules().parks_with_failed_bit(facts.row.table, schedule);
+            }
             if longer_park.is_some() {
                 let replaced = postponements
                     .iter()
@@ -189,7 +194,7 @@ impl WorkRowRule for ParkRule {
             }
             let is_already_parked = facts.new_schedule == facts.row.scheduled_for
                 && (until == Instant::Infinity || longer_park.is_some());
-            let PlannedRow { row, batch, .. } = &*facts;
+            let row = &facts.row;
 
             let is_stolen = item
                 .objections
@@ -203,16 +208,19 @@ impl WorkRowRule for ParkRule {
                 item.warnings.push(Warning::general(CANT_STOP_WORKER));
             }
 
-            let (forecast, warnings) = batch.queues.describe_postponing(row, until);
+            let (forecast, warnings) = facts.describe_postponing();
             item.effects.extend(forecast);
             item.warnings.extend(warnings);
+            // A breaker's job also sets followers aside.
+            if !self.renews_pauses && !facts.will_let_followers_pass() {
+                item.warnings
+                    .extend(facts.batch.queues.later_followers_warning(row));
+            }
 
-            // A second park changes nothing about the row, so it has none of the first one's risks.
+            // A second park has none of the first one's risks. It repairs one that no longer holds.
             if is_already_parked {
-                if postponements
-                    .iter()
-                    .any(|(it, _)| is_own_park(it) && it.until == until)
-                {
+                let is_repeated = |it: &Postponement| is_own_park(it) && it.until == until;
+                if !row.lets_followers_pass && postponements.iter().any(|(it, _)| is_repeated(it)) {
                     item.objections.push(Objection::new(
                         ObjectionCode::Parked,
                         "You have already parked it.",
@@ -221,19 +229,7 @@ impl WorkRowRule for ParkRule {
                 continue;
             }
 
-            // Parking until a time can make a row run sooner: it may be scheduled for later, or be
-            // under a lease.
-            let may_run_sooner =
-                row.instance_id.is_some() || row.scheduled_for.is_some_and(|time| until < time);
-            if until != Instant::Infinity && may_run_sooner {
-                item.objections
-                    .extend(work_rows::object_if_at_most_once(row));
-            }
-
-            item.objections
-                .extend(work_rows::object_if_state_missing(row, batch.table));
-            item.objections.extend(work_rows::object_if_coalescing(row));
-
+            object_to_row(item, until);
             self.check_attempts(item, until, tx);
             retention::check(item, retention);
         }
@@ -261,6 +257,25 @@ impl WorkRowRule for ParkRule {
         }
         Ok(outcomes)
     }
+}
+
+fn object_to_row(item: &mut PlannedItem<PlannedRow>, until: Instant) {
+    let Some(PlannedRow { row, batch, .. }) = &item.facts else {
+        return;
+    };
+
+    // Parking until a time can make a row run sooner: it may be scheduled for later, or be under a
+    // lease.
+    let may_run_sooner =
+        row.instance_id.is_some() || row.scheduled_for.is_some_and(|time| until < time);
+    if until != Instant::Infinity && may_run_sooner {
+        item.objections
+            .extend(work_rows::object_if_at_most_once(row));
+    }
+
+    item.objections
+        .extend(work_rows::object_if_state_missing(row, batch.table));
+    item.objections.extend(work_rows::object_if_coalescing(row));
 }
 
 fn describe_longer_park(park: &Postponement, until: Instant) -> Effect {

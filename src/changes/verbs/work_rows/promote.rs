@@ -315,7 +315,7 @@ impl PromoteRule {
                 continue;
             }
             moved.dead_letter_ids.insert(row.message_id, dead_letter_id);
-            if !row.has_false_crash {
+            if !row.has_false_error {
                 moved.with_stored_error.push(dead_letter_id);
             }
             if row.can_have_followers() {

@@ -11,6 +11,7 @@ use crate::base::instant::Instant;
 use crate::changes::{done, moved};
 use crate::domain::audit_record::{ResetCounts, ScheduleColumns, ScheduleRecord};
 use crate::domain::change::{ItemOutcome, PlannedItem};
+use crate::domain::release::Rules;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::AuditedTx;
@@ -85,6 +86,19 @@ impl ScheduleChange {
         }
     }
 
+    /// The same in the [form that this release needs](crate::domain::release::hold).
+    fn stored_columns(&self, facts: &PlannedRow, rules: Rules) -> Value {
+        let mut columns = json!(ScheduleColumns {
+            scheduled_for: facts.new_schedule.map(|time| rules.stored_time(time)),
+            ..self.assigned_columns(facts)
+        });
+        if rules.lends_failed_bit && !facts.row.is_state_missing {
+            let status = facts.row.status.with_failed_bit(facts.has_failed_bit);
+            columns["status"] = status.bits().into();
+        }
+        columns
+    }
+
     /// Builds a row's `after` value for the audit log.
     fn audit_after(&self, facts: &PlannedRow) -> Value {
         let row = &facts.row;
@@ -114,7 +128,7 @@ impl ScheduleChange {
             .map(|&(ordinal, facts)| AssignedValues {
                 ordinal,
                 message_id: facts.row.message_id,
-                columns: json!(self.assigned_columns(facts)),
+                columns: self.stored_columns(facts, tx.rules()),
             })
             .collect();
         let operation = tx.operation_id();
@@ -133,9 +147,10 @@ impl ScheduleChange {
             .map(|(_, facts)| *facts)
             .partition(|facts| facts.row.is_state_missing);
 
+        let rules = tx.rules();
         let updates = with_state
             .into_iter()
-            .map(|facts| (facts.row.message_id, json!(self.assigned_columns(facts))));
+            .map(|facts| (facts.row.message_id, self.stored_columns(facts, rules)));
         let mut changed_ids = schedules::reschedule(tx, table, updates).await?;
 
         if !without_state.is_empty() {

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::rows;
 use super::rule::PlannedRow;
+use super::{rows, suggest_command};
 use crate::base::instant::Instant;
 use crate::domain::change::PlannedItem;
 use crate::domain::effect::Effect;
@@ -50,7 +50,7 @@ pub async fn fetch_inbox_retention(
 
 /// Like [`check`], but renews the row instead if the service would then keep it until it is due.
 ///
-/// Only a stale row is renewed. An event that isn't stored yet would lose its place in the stream,
+/// Only a stale row is renewed. One that others can wait for would lose its place in the stream,
 /// so it is renewed only if it is about to be deleted and has no followers.
 pub fn renew_or_check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
     let Some(facts) = &mut item.facts else { return };
@@ -67,7 +67,7 @@ pub fn renew_or_check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
         return;
     }
 
-    if facts.row.is_unstored {
+    if facts.row.can_have_followers() {
         let promote = facts.suggest_promote();
         let Some(deletion) = deletion_warning(&facts.row, Some(runs_at), retention, now, promote)
         else {
@@ -116,12 +116,42 @@ pub async fn apply_renewals(
 pub fn check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
     let Some(facts) = &item.facts else { return };
     let now = facts.batch.now;
-    let promote = facts.suggest_promote();
+    let loses_followers = facts.batch.queues.leaves_followers_unleased(&facts.row);
+    let promote = if loses_followers {
+        Some(suggest_command(
+            "promote --with-followers",
+            facts.row.message_id,
+            facts.batch.table,
+        ))
+    } else {
+        facts.suggest_promote()
+    };
 
-    match deletion_warning(&facts.row, facts.new_schedule, retention, now, promote) {
+    let warning = deletion_warning(&facts.row, facts.new_schedule, retention, now, promote);
+    match warning.map(|it| {
+        if loses_followers {
+            with_followers(&it)
+        } else {
+            it
+        }
+    }) {
         Some(warning) if !facts.will_be_due() => item.objections.push(deletion_objection(warning)),
         warning => item.warnings.extend(warning),
     }
+}
+
+/// The followers have arrived later, so they are never deleted before the row itself.
+fn with_followers(deletion: &Warning) -> Warning {
+    Warning::new(
+        format!(
+            "{} The messages behind it are deleted too, each at the same age.",
+            deletion.about_one
+        ),
+        format!(
+            "{} The messages behind them are deleted too, each at the same age.",
+            deletion.about_many
+        ),
+    )
 }
 
 fn deletion_objection(warning: Warning) -> Objection {

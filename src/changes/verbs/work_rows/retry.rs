@@ -97,6 +97,9 @@ impl WorkRowRule for RetryRule {
             // Without `--at` the schedule is cleared, so the row is due even for a worker whose
             // clock is behind.
             facts.new_schedule = at;
+            facts.has_failed_bit |= at.is_some()
+                && tx.rules().needs_failed_bit(facts.row.table)
+                && !facts.row.is_timer();
             let PlannedRow { row, batch, .. } = &*facts;
 
             item.effects
@@ -111,8 +114,8 @@ impl WorkRowRule for RetryRule {
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
             item.objections.extend(work_rows::object_if_coalescing(row));
-            if let Some(at) = at {
-                let (forecast, warnings) = batch.queues.describe_postponing(row, at);
+            if at.is_some() {
+                let (forecast, warnings) = facts.describe_postponing();
                 item.effects.extend(forecast);
                 item.warnings.extend(warnings);
             }

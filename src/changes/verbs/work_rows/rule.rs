@@ -15,6 +15,7 @@ use crate::changes::{ItemBatch, Locks, OnLocked, Release, RunnableMessage, Verb,
 use crate::domain::attempt_limit::{AttemptLimit, AttemptLimits};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::effect::Effect;
+use crate::domain::objection::Warning;
 use crate::domain::postponement::Postponement;
 use crate::domain::rerun::{MessageSource, RerunRoute};
 use crate::domain::saga::closed::MessageStop;
@@ -114,6 +115,9 @@ pub struct PlannedRow {
     pub batch: Rc<RowBatch>,
     /// The schedule after the change.
     pub new_schedule: Option<Instant>,
+    /// Whether the stored row has the failed bit after the change, [perhaps only to hold its
+    /// stream](crate::domain::release::hold).
+    pub has_failed_bit: bool,
     /// Whether an inbox row gets a new `received_at`, as in a replay, so that the service does not
     /// delete it before it runs.
     pub is_renewed: bool,
@@ -138,9 +142,20 @@ impl PlannedRow {
         self.batch.can_dead_letter.then_some(promote)
     }
 
+    /// Says what the new schedule does to other messages.
+    pub fn describe_postponing(&self) -> (Option<Effect>, Vec<Warning>) {
+        let queues = &self.batch.queues;
+        queues.describe_postponing(&self.row, self.has_failed_bit)
+    }
+
     /// Whether the row's own schedule lets it be claimed after the change.
     pub fn will_be_due(&self) -> bool {
         is_due(self.new_schedule, self.batch.now)
+    }
+
+    /// Whether later messages run without the row after the change, even if it is postponed.
+    pub fn will_let_followers_pass(&self) -> bool {
+        self.batch.queues.lets_pass(&self.row, self.has_failed_bit)
     }
 }
 
@@ -252,6 +267,7 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
         let unchanged = |row: WorkRow| PlannedRow {
             batch: Rc::clone(&batch),
             new_schedule: row.own_schedule(),
+            has_failed_bit: row.status.is_failed(),
             is_renewed: false,
             was_set_aside: row.has_aside_mark(),
             ended_postponements: Vec::new(),

@@ -10,17 +10,18 @@ use super::rule::PlannedRow;
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::WorkRow;
+use crate::domain::work_row::{InboxLine, WorkRow};
 use crate::error::Result;
 use crate::store::AuditedTx;
 use crate::store::operator::bulk;
 
-/// The rows that wait for each other: those of one stream in one table or projection.
+/// The rows that wait for each other: those of one stream in one table, projection or line.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Lane {
     table: WorkTable,
     stream_id: Uuid,
     perspective: Option<String>,
+    line: Option<InboxLine>,
 }
 
 impl Lane {
@@ -30,6 +31,7 @@ impl Lane {
             table: row.table,
             stream_id: row.stream_id.filter(|_| row.processed_at.is_none())?,
             perspective: row.perspective_name.clone(),
+            line: row.line,
         })
     }
 }

@@ -17,6 +17,7 @@ use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode};
+use crate::domain::postponement::INCLUDE_POSTPONED;
 use crate::domain::rejection::TRIAL;
 use crate::domain::stop::Releaser;
 use crate::domain::work_row::WorkRow;
@@ -38,6 +39,7 @@ pub struct UnparkRule {
 /// The schedule that a parked row returns to.
 struct RestoredSchedule {
     scheduled_for: Option<Instant>,
+    has_failed_bit: bool,
     /// The parks that end although the row keeps waiting for someone else's.
     ended_parks: Vec<Uuid>,
     effect: Effect,
@@ -76,13 +78,22 @@ impl UnparkRule {
             .filter(|it| it.kind.is_park() && Some(it.until) >= before_parks)
             .max_by_key(|it| it.until);
         let scheduled_for = other_park.map(|it| it.until).or(before_parks);
+        let has_failed_bit = history.had_failed_bit_before_parks(row)
+            || other_park.is_some_and(|it| tx.rules().parks_with_failed_bit(row.table, it.until));
 
         let effect = match (other_park, scheduled_for) {
             (Some(park), _) => {
                 let decision = park.describe_decision();
+                // There is nobody to ask about a park that was made with SQL.
+                let way_out = match park.actor {
+                    Some(_) => String::new(),
+                    None => {
+                        format!(" To end that park too, unpark again with {INCLUDE_POSTPONED}.")
+                    }
+                };
                 Effect::risk(
-                    format!("It stays {decision}."),
-                    format!("They stay {decision}."),
+                    format!("It stays {decision}.{way_out}"),
+                    format!("They stay {decision}.{way_out}"),
                 )
             }
             (None, Some(time)) if time > now => Effect::risk(
@@ -99,6 +110,7 @@ impl UnparkRule {
             .filter(|((it, _), _)| Some(it.until) <= scheduled_for);
         Some(RestoredSchedule {
             scheduled_for,
+            has_failed_bit,
             ended_parks: outlasted
                 .filter_map(|((_, operation), _)| *operation)
                 .collect(),
@@ -195,6 +207,7 @@ impl WorkRowRule for UnparkRule {
             }
 
             facts.new_schedule = restored.as_ref().and_then(|it| it.scheduled_for);
+            facts.has_failed_bit = restored.as_ref().is_some_and(|it| it.has_failed_bit);
             facts.ended_parks = restored.map(|it| it.ended_parks).unwrap_or_default();
             if facts.new_schedule == Some(Instant::Infinity) {
                 continue;

@@ -249,7 +249,7 @@ impl listing::PagedList for PoisonListing {
             let awaits_broker = broker_outage.is_some()
                 && row.as_read().is_some_and(|row| row.may_await_broker(now));
             if awaits_broker {
-                self.broker_outage = broker_outage;
+                self.broker_outage.clone_from(&broker_outage);
             }
 
             let can_be_dead_lettered = !is_stuck && !is_paused && !awaits_broker;
@@ -319,7 +319,7 @@ impl listing::PagedList for PoisonListing {
         notes.extend(self.hidden_note.clone());
         notes.extend(self.shown.describe_open_end());
         notes.extend(self.shown.describe_overtaking());
-        if let Some(outage) = self.broker_outage {
+        if let Some(outage) = &self.broker_outage {
             notes.push(format!(
                 "The unsent messages haven't failed. {}",
                 outage.explain()

@@ -221,7 +221,7 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
         /// never-no-stream, never-state-missing, never-no-partition, never-event-missing,
         /// never-event-unstamped, never-lease-without-end, cursor-locked, cursor-rewinding,
         /// finished-but-scheduled, set-aside, in-wave, queue-stopped, broker-down, idle-work,
-        /// not-blocked or unknown
+        /// operating-mode, awaits-lock, awaits-stream-head, not-blocked or unknown
         cause: lane.cause().map(WaitCause::name),
         /// whether the row is stuck until someone intervenes
         stalled: lane.cause().map(WaitCause::is_stalled),

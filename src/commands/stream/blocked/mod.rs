@@ -280,7 +280,7 @@ impl BlockedStreams {
             if let Some(warning) = &service.stuck_instance {
                 self.warn_about(name, &as_clause(warning), context.console);
             }
-            let Some(outage) = service.broker_outage else {
+            let Some(outage) = &service.broker_outage else {
                 continue;
             };
             let console = &mut *context.console;
@@ -492,7 +492,7 @@ impl listing::PagedList for BlockedStreams {
             survey,
             gaps: blocked.gaps,
             standstill: circumstances.standstill_reason(),
-            broker_outage: circumstances.broker_outage,
+            broker_outage: circumstances.broker_outage.clone(),
             stuck_instance: circumstances.describe_stuck_instance(),
             crowded_queues: circumstances.crowded_queues.clone(),
             paused_types: match after {

@@ -53,6 +53,8 @@ impl LaneAdvice {
 enum LaneSituation {
     /// Someone parked the message, and the service has ended that park.
     LostPark,
+    /// The message is parked, but that doesn't hold its stream.
+    WeakPark,
     /// The broker rejects the message, so its next attempt could delete it as sent.
     LosingMessages,
     OwnPark,
@@ -88,7 +90,7 @@ impl LaneSituation {
     fn actions(self) -> &'static [LaneAction] {
         match self {
             Self::LostPark => &[ReadReason, Apply(Park)],
-            Self::LosingMessages => &[Apply(Park)],
+            Self::WeakPark | Self::LosingMessages => &[Apply(Park)],
             Self::OwnPark => &[Unpark, Apply(Promote)],
             Self::ColleaguesPark { would_fail: true } => {
                 &[ReadReason, Apply(Promote), Apply(Retry)]
@@ -99,10 +101,7 @@ impl LaneSituation {
             // People follow the first suggestion, and the others can reorder the stream.
             Self::OrderAtRisk => &[Apply(Park), Apply(Promote), Apply(Retry)],
             Self::PausedWithoutAttempts => &[Apply(Wait), Apply(Park)],
-            // The message would lose its time, which only waiting followers can justify.
-            Self::Scheduled { has_followers } if has_followers => {
-                &[Apply(Wait), Inspect, Apply(Promote)]
-            }
+            Self::Scheduled { has_followers } if has_followers => &[Apply(Wait), Inspect],
             Self::Paused | Self::Scheduled { .. } => &[Apply(Wait)],
             Self::AwaitsClaim => &[Apply(Wait), ShowBacklog],
             Self::OutOfQueue => &[Apply(Retry)],
@@ -204,6 +203,7 @@ impl RemedyInputs<'_> {
 
         match self.cause {
             _ if facts.lost_park.is_some() => LaneSituation::LostPark,
+            _ if facts.has_weak_park => LaneSituation::WeakPark,
             _ if lane.is_losing_messages => LaneSituation::LosingMessages,
             _ if self.can_end_own_park() => LaneSituation::OwnPark,
             _ if lane.colleagues_park().is_some() => LaneSituation::ColleaguesPark { would_fail },
@@ -289,7 +289,7 @@ impl RemedyInputs<'_> {
     ) -> &'static str {
         use LaneSituation::{
             ColleaguesPark, LosingMessages, LostPark, OrderAtRisk, OutOfQueue, RunsOnlyOnce,
-            Scheduled,
+            Scheduled, WeakPark,
         };
 
         match (action, situation) {
@@ -302,6 +302,7 @@ impl RemedyInputs<'_> {
             (Apply(Release), _) => "clear its lease without waiting",
 
             (Apply(Park), LostPark) => "park it again",
+            (Apply(Park), WeakPark) => "make the park hold again",
             (Apply(Park), LosingMessages) => "keep it and its followers from being lost",
             (Apply(Park), OrderAtRisk) => "keep the order until there is a fix",
             (Apply(Park), _) => "keep it from running for now",
@@ -323,7 +324,6 @@ impl RemedyInputs<'_> {
 
             (Apply(Promote), ColleaguesPark { .. }) => "dead-letter it, but ask first",
             (Apply(Promote), RunsOnlyOnce) => "dead-letter it, if it ran",
-            (Apply(Promote), Scheduled { .. }) => "cancel it, if the others can't wait",
             (Apply(Promote), _) if self.must_never_run() => "give it up",
             (Apply(Promote), _) if self.keeps_failing() => {
                 "dead-letter it if only this stream fails"
@@ -348,11 +348,16 @@ impl RemedyInputs<'_> {
             (LaneSituation::Paused, _) => {
                 "The pause may be renewed while failures continue. Messages resume when it ends."
             }
+            (LaneSituation::Scheduled { .. }, _) if !self.lane.is_blocked => {
+                "It hasn't failed. The application scheduled it, and no message waits for it."
+            }
             (LaneSituation::Scheduled { .. }, _) => {
                 "It hasn't failed. The application scheduled it, and later messages of its stream \
                  wait until it has run."
             }
-            (LaneSituation::LostPark | LaneSituation::AwaitsClaim, _) => return None,
+            (LaneSituation::LostPark | LaneSituation::WeakPark | LaneSituation::AwaitsClaim, _) => {
+                return None;
+            }
             _ if self.facts.row.is_rejected_by_broker() => return None,
             (_, WaitCause::RetryScheduled(_))
                 if self.is_out_of_attempts() || self.lane.deliberate_park().is_some() =>

@@ -12,6 +12,7 @@ use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::lane::LaneDiagnosis;
 use super::wording::format_message_count;
+use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::overtaking::PROJECTION_CAVEAT;
@@ -107,7 +108,9 @@ impl RemedyInputs<'_> {
             // Attempts mean nothing here: the row is leased repeatedly until its event is stamped.
             WaitCause::AwaitsSequence { .. } => return !row.status.is_failed(),
             WaitCause::AwaitsStreamHead
+            | WaitCause::AwaitsLock
             | WaitCause::BrokerDown { .. }
+            | WaitCause::HeldByMode
             | WaitCause::Unclaimed(UnclaimedReason::QueueStopped(_)) => return true,
             WaitCause::LateLease { .. } => return !row.status.is_failed() && !row.fails_silently(),
             WaitCause::InstanceStopped { .. }
@@ -387,12 +390,17 @@ impl RemedyInputs<'_> {
                 "this is refused, because it is scheduled as part of a group",
             );
         }
-        if row.is_parked() {
+        if row.is_parked() && !self.facts.has_weak_park {
             return self
                 .ineffective_remedy(Park, "this has no effect, because it is already parked");
         }
 
-        let effect = if row.table == WorkTable::Inbox && !row.is_unstored {
+        let until = self.facts.end_of_broken_park().map(Instant::rfc3339);
+        let flags = Vec::from_iter(until.iter().flat_map(|time| ["--until", time]));
+
+        let effect = if until.is_some() {
+            "it waits until its park was meant to end".to_owned()
+        } else if row.table == WorkTable::Inbox && row.inbox_line().is_none() {
             "it waits until you unpark it, and other messages bypass it. The service deletes inbox \
              messages after several days"
                 .to_owned()
@@ -414,16 +422,15 @@ impl RemedyInputs<'_> {
         };
 
         LaneRemedy {
-            command: Some(self.format_command("park", &[])),
+            command: Some(self.format_command("park", &flags)),
             ..self.ineffective_remedy(Park, &effect)
         }
     }
 
-    /// Whether the only reason to promote the row is that it can't or must not run, so that no
-    /// later replay may include it. Only a person can know that about a parked message.
+    /// Whether the only reason to promote the row is that it can't run, so that no later replay
+    /// may include it. Only a person can know that about a parked message.
     fn must_never_run(&self) -> bool {
         *self.cause == WaitCause::Obstructed(ClaimObstacle::EventBodyMissing)
-            || self.facts.wait.is_scheduled_by_application() && self.facts.parked_by.is_none()
     }
 
     fn promote(&self) -> LaneRemedy {
@@ -438,6 +445,10 @@ impl RemedyInputs<'_> {
                 Promote,
                 "it is paused, and would lose its place in its stream",
             );
+        }
+        if self.facts.wait.is_scheduled_by_application() {
+            return self
+                .ineffective_remedy(Promote, "the application relies on it to run at its time");
         }
         if matches!(
             self.cause,

@@ -119,7 +119,7 @@ const CASES: &[(WorkTable, &[Fact], &str, &str)] = &[
     (Inbox, &[NeedsAFix, Later], "promote", "promote retry"),
     (Perspective, &[NeedsAFix, Later], "promote", "promote retry"),
     // Nothing hurries a message that the application has scheduled.
-    (Outbox, &[Untried, Later], "wait", "message promote"),
+    (Outbox, &[Untried, Later], "wait", "message"),
     (Outbox, &[Untried, Later, Alone], "wait", ""),
     (Inbox, &[Untried, Later], "wait", "retry"),
     (Outbox, &[Parked], "retry", "retry promote"),

@@ -37,21 +37,8 @@ impl RemedyInputs<'_> {
         let now = self.circumstances.now();
 
         let effect = match self.cause {
-            WaitCause::RetryScheduled(at) if self.is_out_of_attempts() => {
-                format!("{}, {LAST_CLAIM}", at.relative_to(now))
-            }
-            WaitCause::RetryScheduled(at) if self.facts.wait.is_paused() => {
-                format!(
-                    "it runs {}, unless its pause is renewed",
-                    at.relative_to(now)
-                )
-            }
-            WaitCause::RetryScheduled(at) if !self.facts.row.status.is_failed() => {
-                format!("it runs {}", at.relative_to(now))
-            }
-            WaitCause::RetryScheduled(at) | WaitCause::RetriedPastLimit(at) => {
-                format!("it is retried {}, and may fail again", at.relative_to(now))
-            }
+            WaitCause::RetryScheduled(at) => self.describe_scheduled_run(*at),
+            WaitCause::RetriedPastLimit(at) => describe_retry(&at.relative_to(now)),
             WaitCause::FinishedButScheduled(Instant::Infinity)
             | WaitCause::SetAside(Instant::Infinity)
             | WaitCause::DeadLease(DeadLease::InstanceGone {
@@ -65,8 +52,14 @@ impl RemedyInputs<'_> {
                 at.relative_to(now)
             ),
             WaitCause::BrokerDown { .. } => {
-                let outage = self.circumstances.broker_outage?;
+                let outage = self.circumstances.broker_outage.as_ref()?;
                 return Some(format!("Check the broker. {}", outage.forecast()));
+            }
+            WaitCause::HeldByMode => {
+                return Some("It is sent once the service has left that mode.".to_owned());
+            }
+            WaitCause::AwaitsLock => {
+                return Some("No command can change it until it is back in the inbox.".to_owned());
             }
             WaitCause::LateLease { .. } => {
                 return Some("If that doesn't change soon, check the instance's log.".to_owned());
@@ -111,6 +104,19 @@ impl RemedyInputs<'_> {
             _ => return None,
         };
         Some(self.with_followers(&effect))
+    }
+
+    fn describe_scheduled_run(&self, at: Instant) -> String {
+        let when = at.relative_to(self.circumstances.now());
+        if self.is_out_of_attempts() {
+            format!("{when}, {LAST_CLAIM}")
+        } else if self.facts.wait.is_paused() {
+            format!("it runs {when}, unless its pause is renewed")
+        } else if self.facts.row.status.is_failed() {
+            describe_retry(&when)
+        } else {
+            format!("it runs {when}")
+        }
     }
 
     /// Describes what to expect or do if waiting doesn't resolve the cause.
@@ -161,4 +167,8 @@ impl RemedyInputs<'_> {
         };
         reason.to_owned()
     }
+}
+
+fn describe_retry(when: &str) -> String {
+    format!("it is retried {when}, and may fail again")
 }

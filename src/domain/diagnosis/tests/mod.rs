@@ -86,7 +86,10 @@ pub(super) fn row(table: WorkTable, minutes: u64) -> RowFacts {
             at_most_once_schedule: None,
             is_state_missing: false,
             is_unstored: false,
-            has_false_crash: false,
+            line: None,
+            awaited_lock: None,
+            lets_followers_pass: false,
+            has_false_error: false,
         },
         claimed_at: None,
         is_idle_work: false,
@@ -109,6 +112,8 @@ pub(super) fn row(table: WorkTable, minutes: u64) -> RowFacts {
         parked_by: None,
         earlier_parks: Vec::new(),
         lost_park: None,
+        lost_park_end: None,
+        has_weak_park: false,
     }
 }
 

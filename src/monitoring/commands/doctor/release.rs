@@ -2,16 +2,19 @@
 
 use super::finding::DoctorFinding;
 use crate::base::sentences::list_in_prose;
+use crate::base::text::counted;
 use crate::domain::change::ChangeAction;
 use crate::domain::release::trial::{TrialResults, TrialRule, TrialVerdict};
 use crate::domain::release::version::ServiceVersion;
 use crate::domain::release::{CANNOT_DEAD_LETTER, Rules, UPGRADE_TO_DEAD_LETTER};
 use crate::error::Result;
-use crate::store::Store;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::schema::version;
+use crate::store::service::work_rows::lost_parks;
+use crate::store::{ReadTx, Store};
 
 pub(super) const CHECK: &str = "era";
+pub(super) const PARKS_CHECK: &str = "parks";
 const TRIAL_CHECK: &str = "trial";
 
 pub(super) async fn check(store: &mut Store, service: &str) -> Result<Vec<DoctorFinding>> {
@@ -43,6 +46,42 @@ pub(super) async fn check(store: &mut Store, service: &str) -> Result<Vec<Doctor
     }
     findings.extend(confirmed_finding(&results));
     Ok(findings)
+}
+
+/// Names the parks that an upgrade of the service would keep from holding their streams.
+pub(super) async fn check_parks(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
+    const MAX_NAMED: usize = 3;
+
+    if !tx.rules().lends_failed_bit || tx.rules().only_failures_hold() {
+        return Ok(Vec::new());
+    }
+    let rows = lost_parks::find_weakened_by_upgrade(tx).await?;
+    if rows.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let mut ids = Vec::from_iter(
+        rows.iter()
+            .take(MAX_NAMED)
+            .map(|it| it.row.message_id.to_string()),
+    );
+    if rows.len() > MAX_NAMED {
+        ids.push("others".to_owned());
+    }
+    let parks = counted(
+        rows.len(),
+        "parked message would no longer hold its stream",
+        "parked messages would no longer hold their streams",
+    );
+    let text = format!(
+        "after an upgrade to Whizbang 0.8901.0, {parks}: {}",
+        list_in_prose(&ids)
+    );
+    let remedy =
+        "before you upgrade, run `park ID --until 9999-01-01`, which holds on both releases";
+    Ok(vec![
+        DoctorFinding::note(PARKS_CHECK, text).with_remedy(remedy),
+    ])
 }
 
 fn version_findings(version: &ServiceVersion, capabilities: &Capabilities) -> Vec<DoctorFinding> {

@@ -99,6 +99,7 @@ impl ServiceChecker<'_> {
             Ok(function_findings(&doctor::fetch_functions(tx).await?))
         })
         .await?;
+        self.run(release::PARKS_CHECK, release::check_parks).await?;
         self.run(publications::CHECK, publications::check).await?;
         self.run("privileges", async |tx| grants::check(tx, configured).await)
             .await?;

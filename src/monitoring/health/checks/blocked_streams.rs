@@ -91,8 +91,8 @@ fn count_stuck_followers(
             && diagnose_row(head, circumstances).is_stalled()
         {
             head_count += 1;
-            let blocks_followers = head.row.table != WorkTable::Inbox || head.row.is_unstored;
-            if blocks_followers {
+            let is_in_line = head.row.table != WorkTable::Inbox || head.row.inbox_line().is_some();
+            if is_in_line && !head.row.lets_followers_pass {
                 follower_count += lane.follower_count?;
             }
         }

@@ -12,6 +12,7 @@ mod interrupted_operations;
 mod invariants;
 mod jobs;
 mod library_sagas;
+mod lost_parks;
 mod name;
 mod old_plans;
 mod oldest;
@@ -63,6 +64,7 @@ pub const CHECKS: &[HealthCheck] = &[
     paused_types::CHECK,
     backlog::CHECK,
     parked_overdue::CHECK,
+    lost_parks::CHECK,
     bulk_commands::CHECK,
     compensation_failed::CHECK,
     stuck_sagas::CHECK,

@@ -33,6 +33,8 @@ pub enum CheckName {
     Instances,
     #[strum(message = "Blocked queue")]
     StoppedQueue,
+    #[strum(message = "Lost parks")]
+    LostParks,
     #[strum(message = "Runner")]
     Runner,
     #[strum(message = "Partition map")]

@@ -7,9 +7,7 @@ use crate::base::message_type::MessageType;
 use crate::base::sentences::Sentences;
 use crate::domain::check::MeasuredValue;
 use crate::domain::diagnosis::cause::USUAL_WAIT;
-use crate::domain::diagnosis::{
-    BROKER_IS_UNREACHABLE, BrokerOutage, FailingStreams, UnsentMessages,
-};
+use crate::domain::diagnosis::{BrokerOutage, FailingStreams, UnsentMessages};
 use crate::domain::error_text::describe_earlier_loss;
 use crate::domain::row_wait::is_late;
 use crate::domain::tables::WorkTable;
@@ -178,10 +176,10 @@ async fn read_longest_wait(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Res
     {
         let reading = CheckReading::new(
             [value],
-            format!("{message}, and {BROKER_IS_UNREACHABLE}"),
+            format!("{message}, and {}", outage.cause()),
             COMMAND,
         );
-        return Ok(advise_on_outage(reading, outage, outbox, table, now));
+        return Ok(advise_on_outage(reading, &outage, outbox, table, now));
     }
 
     if let Some((held, explanation)) = stuck_instance {
@@ -240,7 +238,7 @@ async fn describe_blocker(
 /// another reason.
 fn advise_on_outage(
     reading: CheckReading,
-    outage: BrokerOutage,
+    outage: &BrokerOutage,
     outbox: &WorkCounts,
     oldest_table: WorkTable,
     now: Instant,
@@ -250,10 +248,11 @@ fn advise_on_outage(
         "{} outbox messages have waited up to {waited}",
         outbox.count_in(WorkState::Leased)
     );
+    let name = outage.mode.as_ref().map_or("broker", |mode| &mode.name);
     let reading = reading
         .with_advice(text, Some(&format!("stream blocked {}", outage.message_id)))
         .with_remedy(&outage.explain())
-        .into_outage(["broker".to_owned()]);
+        .into_outage([name.to_owned()]);
 
     if oldest_table == WorkTable::Outbox && outbox.oldest_due() == outbox.oldest_leased {
         reading.with_short_command(EXPLAIN_OLDEST)

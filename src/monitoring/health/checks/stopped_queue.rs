@@ -23,7 +23,7 @@ pub(in crate::monitoring::health) const CHECK: HealthCheck = HealthCheck {
             "crowding-messages",
             "0",
             "",
-            "Blocked messages in queues that have 200 or more, or that have stopped.",
+            "Blocked messages in queues that have 200 or more (800 in the inbox), or that have stopped.",
         ),
     ],
     prefetch: |tx, options| {

@@ -4,6 +4,8 @@ SELECT $operation::uuid AS operation_id, row_number() OVER (ORDER BY lane.blocke
 FROM (
     SELECT 'wh_outbox' AS source_table, l.* FROM crowding_lanes(outbox_queue) AS l WHERE $includes_outbox
     UNION ALL
+    SELECT 'wh_inbox', l.* FROM crowding_lanes(inbox_queue) AS l WHERE $includes_inbox
+    UNION ALL
     SELECT 'wh_perspective_events', l.* FROM crowding_lanes(projection_queue) AS l WHERE $includes_projections
 ) AS lane
 WHERE $stream::uuid IS NULL OR lane.stream_id = $stream

@@ -281,6 +281,7 @@ async fn selection_statement(
             statement(mode.pick(SELECT_CROWDING, STORE_CROWDING))
                 .param("operation", operation)
                 .param("includes_outbox", rules.has_claim_window(WorkTable::Outbox))
+                .param("includes_inbox", rules.has_claim_window(WorkTable::Inbox))
                 .param("includes_projections", includes_projections)
                 .param("stream", *stream)
         }

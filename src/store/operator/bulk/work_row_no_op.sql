@@ -2,7 +2,9 @@
 -- schedule is parked only if one of our operations set that schedule.
 CASE
     WHEN p.state_missing THEN NULL
-    WHEN 'parked' = ANY ($no_op_states::text[]) AND is_parked(p) AND (
+    WHEN 'parked' = ANY ($no_op_states::text[]) AND is_parked(p)
+         -- Parking it again repairs a park that no longer holds its stream.
+         AND if_only_failures_hold(p.scheduled_for < 'infinity', true) AND (
         SELECT true FROM row_postponements_of(p, $service::text) AS park
         WHERE park.kind = 'parked' AND park.until = 'infinity' AND is_own(park, $actor::text, $role::text)
         LIMIT 1

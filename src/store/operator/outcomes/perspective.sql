@@ -1,8 +1,8 @@
 -- Like outbox.sql, for projection items.
 SELECT given.ordinal, outcome_row_columns(w, w.event_work_id), past.cursor IS NOT NULL AS has_left_trace,
        (SELECT true FROM perspective_rows AS head
-        WHERE head.stream_id = w.stream_id AND head.perspective_name = w.perspective_name AND head.event_id < w.event_id
-          AND head.scheduled_for = 'infinity' AND is_free_of_workers(w)
+        WHERE head.stream_id = w.stream_id AND head.perspective_name = w.perspective_name AND item_place(head) < item_place(w)
+          AND head.scheduled_for >= endless_from() AND item_blocks(head) AND is_free_of_workers(w)
         LIMIT 1) IS TRUE AS is_behind_parked
 FROM unnest($ordinals::int[], $messages::uuid[]) AS given (ordinal, message_id)
 JOIN whizbang_operator.operations AS o ON o.operation_id = $operation

@@ -30,11 +30,11 @@ SELECT i.ordinal, i.source_table AS item_table, i.dead_letter_id, i.message_id, 
        wh_table_name(i.source_table) AS source_table,
        i.before ->> 'message_type' AS message_type, i.before ->> 'destination' AS destination,
        i.before ->> 'handler_name' AS handler_name, i.before ->> 'perspective_name' AS perspective_name,
-       (i.before ->> 'event_id')::uuid AS event_id, coalesce((i.before ->> 'status')::int, 0) AS status,
+       (i.before ->> 'event_id')::uuid AS event_id, coalesce(own_status(was), 0) AS status,
        coalesce((i.before ->> 'attempts')::int, 0) AS attempts, (i.before ->> 'failures')::int AS failures,
-       error_start(i.before ->> 'error') AS error, (i.before ->> 'failure_reason')::int AS failure_reason,
+       error_start(was.error) AS error, was.failure_reason,
        (i.before ->> 'instance_id')::uuid AS instance_id, (i.before ->> 'lease_expiry')::timestamptz AS lease_expiry,
-       (i.before ->> 'scheduled_for')::timestamptz AS scheduled_for,
+       own_time((i.before ->> 'scheduled_for')::timestamptz) AS scheduled_for,
        coalesce(i.before ->> 'created_at', i.before ->> 'received_at')::timestamptz AS created_at,
        (i.before ->> 'processed_at')::timestamptz AS processed_at,
        (i.before ->> 'partition_number')::int AS partition_number, i.before ->> 'coalesce_group' AS coalesce_group,
@@ -43,6 +43,9 @@ SELECT i.ordinal, i.source_table AS item_table, i.dead_letter_id, i.message_id, 
        i.before @> '{"is_event": true, "chain_emitted_at": null, "processed_at": null}' IS TRUE AND i.stream_id IS NOT NULL AS is_unstored
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = $operation
+CROSS JOIN LATERAL (
+    SELECT (i.before ->> 'status')::int AS status, i.before ->> 'error' AS error, (i.before ->> 'failure_reason')::int AS failure_reason
+) AS was
 WHERE i.operation_id = $operation AND i.result = 'done'
   AND ($ids::uuid[] IS NULL OR $by_message AND i.message_id = ANY ($ids) OR NOT $by_message AND i.dead_letter_id = ANY ($ids))
 ORDER BY i.ordinal

@@ -99,6 +99,8 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         not_searched: Vec::new(),
     };
 
+    work_rows::note_hidden_lock_waiters(tx);
+
     // The id is almost always a message id, in which case one batch fetches everything.
     let [event, deduplication, receptors, runs, unsearched] =
         other_tables::search_queries(tx, id, id);

@@ -10,6 +10,6 @@ FROM (
 ) AS edge
 WHERE $only_if_failed_over::int IS NULL OR (
     -- The order makes the planner use idx_outbox_status_created_at.
-    SELECT true FROM outbox_rows AS f WHERE has_failed(f)
+    SELECT true FROM outbox_rows AS f WHERE f.status >= failed_bit() AND has_failed_bit(f)
     ORDER BY f.status OFFSET $only_if_failed_over::int LIMIT 1
 )

@@ -46,6 +46,7 @@ WHERE c.relname = ANY ('{
     wh_collective_apply_progress, wh_mixed_stream_allowances,
     wh_role_assignments, wh_published_partition_assignment, wh_perspective_registry, wh_unique_emission_claims,
     wh_multi_stream_runs, wh_multi_stream_run_streams,
+    wh_lock_waiters, wh_operating_state, wh_operating_state_history, wh_operating_fleet_instances,
     operations, items, all_items, masked_items, requests, notifications,
     idx_outbox_stream_run, wh_dead_letters_source_lookup_idx, findings_probed_idx
 }'::name[])

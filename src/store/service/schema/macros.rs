@@ -35,10 +35,11 @@ use crate::domain::stream_hold::{ASIDE_HOLD_INSTANCE, HOLD_INSTANCE};
 use crate::domain::work_row::{MAX_IDLE_WAIT, MIN_IDLE_PRIORITY};
 use crate::store::postgres::sql_text::{replace_parameters, strip_comments};
 
-const FILES: [&str; 11] = [
+const FILES: [&str; 12] = [
     include_str!("macros/audit.sql"),
     include_str!("macros/dead_letters.sql"),
     include_str!("macros/filters.sql"),
+    include_str!("macros/holds.sql"),
     include_str!("macros/messages.sql"),
     include_str!("macros/order.sql"),
     include_str!("macros/postponements.sql"),
@@ -180,8 +181,21 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "has_arrival_positions" => |_, it| Some(it.has_arrival_positions.to_string()),
         "clears_finished_rewinds" => |_, it| Some(it.rules.clears_finished_rewinds.to_string()),
         "sweep_keeps_held" => |_, it| Some(it.rules.sweep_keeps_held.to_string()),
+        "stalls_sagas" => |_, it| Some(it.rules.stalls_sagas.to_string()),
+        "if_only_failures_hold" => |args, it| choose(it.rules.only_failures_hold(), args),
+        "if_claims_by_position" => |args, it| choose(it.rules.claims_by_position, args),
+        "if_lends_failed_bit" => |args, it| choose(it.rules.lends_failed_bit, args),
         _ => return None,
     })
+}
+
+/// Expands `if_..(then, otherwise)` to one of its arguments. Unlike the branches of a `CASE`, they
+/// may differ in type, and name columns that other releases lack.
+fn choose(condition: bool, arguments: &[&str]) -> Option<String> {
+    let [then, otherwise] = arguments else {
+        return None;
+    };
+    Some(format!("({})", if condition { then } else { otherwise }))
 }
 
 /// Expands `has_effect(o, 'requeues', ..)` to a list of the actions with those effects.

@@ -104,6 +104,7 @@ fn shape_definition(
         "work" => subquery(include_str!("shapes/work.sql")),
         "scheduled_rows" => subquery(include_str!("shapes/scheduled_rows.sql")),
         "outbox_queue" => subquery(include_str!("shapes/outbox_queue.sql")),
+        "inbox_queue" => subquery(include_str!("shapes/inbox_queue.sql")),
         "projection_queue" => subquery(include_str!("shapes/projection_queue.sql")),
         "events" if schema.has_event_body_table() => {
             subquery(include_str!("shapes/events_apart.sql"))
@@ -214,7 +215,7 @@ const NO_SCHEDULE_CHANGES: &str = "
            NULL::timestamptz AS scheduled_before, NULL::bigint AS recency,
            NULL::boolean AS is_standing, NULL::timestamptz AS application_schedule,
            NULL::timestamptz AS manual_schedule, NULL::int AS item_ordinal,
-           NULL::int AS tries_in_back_off
+           NULL::int AS tries_in_back_off, NULL::boolean AS had_failed_bit
     WHERE false";
 const NO_LETTER_DECISIONS: &str = "
     SELECT NULL::uuid AS dead_letter_id, NULL::int AS position, NULL::text AS actor,
@@ -233,7 +234,29 @@ const NO_OPERATIONS: &str = "
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,
 /// its table, and the columns that statements read.
-const OPTIONAL_SHAPES: [(&str, &str, &str); 12] = [
+const OPTIONAL_SHAPES: [(&str, &str, &str); 16] = [
+    (
+        "lock_waiters",
+        "wh_lock_waiters",
+        "NULL::uuid AS parked_message_id, NULL::uuid AS stream_id, NULL::jsonb AS parked_message,
+         NULL::text AS lock_name, NULL::text AS lock_key, NULL::timestamptz AS requested_at",
+    ),
+    (
+        "operating_state",
+        "wh_operating_state",
+        "NULL::text AS mode, NULL::text AS actor, NULL::text AS reason,
+         NULL::timestamptz AS expires_at",
+    ),
+    (
+        "operating_history",
+        "wh_operating_state_history",
+        "NULL::bigint AS id, NULL::text AS to_mode, NULL::text AS actor, NULL::text AS reason",
+    ),
+    (
+        "announced_modes",
+        "wh_operating_fleet_instances",
+        "NULL::uuid AS instance_id, NULL::text AS mode",
+    ),
     (
         "schema_versions",
         "wh_schema_versions",

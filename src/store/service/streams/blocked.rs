@@ -23,7 +23,7 @@ use crate::store::postgres::prefetch::OPTIONAL_QUERY_TIMEOUT;
 use crate::store::postgres::read::{DecodedRow, ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::partial_reads::{self, TablePart};
-use crate::store::service::work_rows::{RowKey, retry_ends};
+use crate::store::service::work_rows::{RowKey, note_hidden_lock_waiters, retry_ends};
 
 const PAGE: &str = include_str!("blocked/page.sql");
 
@@ -82,6 +82,8 @@ pub struct BlockedLaneHead {
     pub follower_count: Option<i64>,
     /// When the oldest follower was created.
     pub oldest_follower_at: Option<Instant>,
+    /// Since when the follower that has been due for longest has waited.
+    pub followers_wait_since: Option<Instant>,
 }
 
 /// The sort key of a lane. The one that has waited longest comes first.
@@ -213,6 +215,7 @@ pub async fn find_blocked(
     circumstances: &ServiceCircumstances,
     limit: i64,
 ) -> Result<BlockedLanes> {
+    note_hidden_lock_waiters(tx);
     let large = fetch_large_tables(tx).await?;
     let has_outbox = filter.includes(WorkTable::Outbox);
     if has_outbox && filter.streams.is_none() && filter.scan_limit.is_none() {
@@ -224,6 +227,7 @@ pub async fn find_blocked(
         .filter(|table| filter.includes(*table))
         .map(|table| TableSearch {
             has_split_inbox: tx.capabilities().has_split_inbox(),
+            has_outbox_stream_index: tx.capabilities().has_outbox_stream_index(),
             table,
             filter,
             after,
@@ -369,6 +373,7 @@ struct TableSearch<'s> {
     limit: i64,
     last_try: i64,
     has_split_inbox: bool,
+    has_outbox_stream_index: bool,
     cut: Option<ScanCutoff>,
 }
 
@@ -476,10 +481,13 @@ impl TableSearch<'_> {
             .with_scan_cutoff(self.cut);
 
         match self.table {
-            WorkTable::Outbox => find.param("stalled_only", self.filter.stalled_only).param(
-                "grouped_rows_block",
-                self.circumstances.rules.grouped_rows_block,
-            ),
+            WorkTable::Outbox => find
+                .param("stalled_only", self.filter.stalled_only)
+                .param("has_stream_index", self.has_outbox_stream_index)
+                .param(
+                    "grouped_rows_block",
+                    self.circumstances.rules.grouped_rows_block,
+                ),
             WorkTable::Inbox => {
                 let streamless_claim_limit = self.circumstances.streamless_claim_limit();
                 let rank = streamless_claim_limit
@@ -553,6 +561,7 @@ async fn fetch_heads(
             position,
             follower_count: None,
             oldest_follower_at: None,
+            followers_wait_since: None,
         })
     };
 
@@ -564,6 +573,7 @@ struct FollowersRow {
     message_id: Uuid,
     followers: i64,
     oldest_follower_at: Option<Instant>,
+    waiting_since: Option<Instant>,
 }
 
 /// The query for the rows behind a table's heads. Returns `None` if no head there has a stream.
@@ -619,6 +629,7 @@ async fn count_followers(
             let followers_row = by_head.get(&lane.position.head);
             lane.follower_count = Some(followers_row.map_or(0, |row| row.followers));
             lane.oldest_follower_at = followers_row.and_then(|row| row.oldest_follower_at);
+            lane.followers_wait_since = followers_row.and_then(|row| row.waiting_since);
         }
     }
     Ok(())

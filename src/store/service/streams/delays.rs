@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::diagnosis::{
-    HeldBackMessages, IdleInstance, OwnedPartitions, PartitionOwner, RowFacts,
+    HeldBackMessages, IdleInstance, OperatingMode, OwnedPartitions, PartitionOwner, RowFacts,
     ServiceCircumstances, UnsentMessages,
 };
 use crate::error::Result;
@@ -33,6 +33,8 @@ queries! {
         needs: ["wh_outbox.sequence_hold_until", "wh_event_store.commit_sequence"];
 
     UNSENT = [include_str!("delays/unsent.sql")];
+
+    OPERATING_MODE = [include_str!("delays/operating_mode.sql")];
 
     PARTITIONS = [include_str!("delays/partitions.sql")],
         needs: ["wh_partition_ownership", "wh_settings"];
@@ -76,6 +78,11 @@ columns!(IdleInstance {
     stage
 });
 columns!(HeldBackMessages { count, first });
+columns!(OperatingMode {
+    name,
+    actor,
+    reason
+});
 columns!(UnsentMessages {
     instance_id,
     message_count,
@@ -142,7 +149,15 @@ pub async fn look_for_outage(
     tx.prefetch(OUTAGE_CONTEXT, outage_queries(tx).into()).await;
     let [unsent, unstamped] = tx.batch(OUTAGE_CONTEXT, outage_queries(tx)).await?;
     circumstances.unstamped = read(ERROR_CONTEXT, &unstamped)?.pop().unwrap_or_default();
-    circumstances.diagnose_unsent(read(ERROR_CONTEXT, &unsent)?);
+
+    let unsent: Vec<UnsentMessages> = read(ERROR_CONTEXT, &unsent)?;
+    let mut mode = None;
+    if !unsent.is_empty() && tx.can_check("wh_operating_state") {
+        let query =
+            statement(OPERATING_MODE).param("live_instances", circumstances.live_instance_ids());
+        mode = tx.fetch_optional(OUTAGE_CONTEXT, query).await?;
+    }
+    circumstances.diagnose_unsent(unsent, mode);
     Ok(())
 }
 

@@ -28,7 +28,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::health::{self, CheckupExtent, ServiceCheckup, instances};
-use super::work_rows::claim_window;
+use super::work_rows::{self, claim_window};
 use crate::base::instant::Instant;
 use crate::domain::claim_window::SMALLEST_WINDOW;
 use crate::domain::diagnosis::{
@@ -133,6 +133,8 @@ struct FirstBatch {
 /// Reads the facts needed to explain a stream, given its id or that of a message, event or dead
 /// letter. A search that exceeds its own timeout is reported as a gap rather than an error.
 pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> Result<StreamFacts> {
+    work_rows::note_hidden_lock_waiters(tx);
+
     // The id is almost always a stream, in which case it needs no resolving.
     let mut queries = Vec::from(first_batch_queries(tx, id));
     queries.extend(instance_queries(tx));
@@ -211,7 +213,8 @@ fn may_depend_on_window(lane: &LaneFacts, circumstances: &ServiceCircumstances) 
         return lane.counts.followers >= Some(SMALLEST_WINDOW);
     }
     let mut causes = lane.rows.iter().map(|row| diagnose_row(row, circumstances));
-    lane.lane.table != WorkTable::Inbox && causes.any(|cause| cause.is_claimable())
+    circumstances.rules.has_claim_window(lane.lane.table)
+        && causes.any(|cause| cause.is_claimable())
 }
 
 fn instance_queries(tx: &ReadTx<'_>) -> [Statement; 3] {

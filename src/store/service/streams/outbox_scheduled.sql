@@ -13,6 +13,6 @@ SELECT
 FROM (
     SELECT w.message_id, w.created_at, w.emission_position, w.coalesce_group IS NULL OR $grouped_rows_block AS blocks
     FROM outbox_rows AS w
-    WHERE w.stream_id = $stream AND w.scheduled_for > now() AND w.processed_at IS NULL
+    WHERE w.stream_id = $stream AND outbox_row_blocks(w) AND w.processed_at IS NULL
 ) AS row
 HAVING count(*) > 0

@@ -9,6 +9,7 @@ use uuid::Uuid;
 use super::delays;
 use crate::domain::attempt_limit::RetryEnd;
 use crate::domain::diagnosis::{EventState, ProjectionCursorState, RowFacts, StreamOwner};
+use crate::domain::postponement::PostponementKind;
 use crate::domain::row_wait::RowWait;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -76,14 +77,19 @@ pub async fn fetch_rows_with_context(
 
         facts.retry_end = retry_ends.of(&facts.row);
         facts.wait = records.wait_of(&facts.row, tx.now());
+        let mut is_park = facts.wait.postponed_as() == Some(PostponementKind::Parked);
         if let Some(change) = records.last_schedule(&facts.row) {
             if change.is_in_effect(&facts.row) {
+                is_park = change.is_park() && !change.keeps_timer() && !facts.wait.is_paused();
                 facts.parked_by = change.is_park().then(|| change.to_parked_by());
                 facts.earlier_parks = records.earlier_parks(&facts.row, tx.now());
             } else if change.was_lost(Some(&facts.row), tx.now()) {
                 facts.lost_park = Some(change.to_parked_by());
+                facts.lost_park_end = change.until;
             }
         }
+        let has_stream = facts.row.stream_id.is_some_and(|stream| !stream.is_nil());
+        facts.has_weak_park = is_park && has_stream && facts.row.lets_followers_pass;
     }
     delays::add_to_rows(&mut rows, &held, &owners)?;
 
@@ -176,6 +182,8 @@ impl FromRow<'_, PgRow> for RowFacts {
             parked_by: None,
             earlier_parks: Vec::new(),
             lost_park: None,
+            lost_park_end: None,
+            has_weak_park: false,
         })
     }
 }

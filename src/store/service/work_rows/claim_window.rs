@@ -7,7 +7,7 @@ use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
 use crate::domain::claim_window::{
-    BlockingEvent, CrowdedQueue, LARGEST_WINDOW, SMALLEST_WINDOW, USUAL_WINDOW,
+    BlockingEvent, CrowdedQueue, LARGEST_WINDOW, SMALLEST_WINDOW, USUAL_WINDOW, usual_window,
 };
 use crate::domain::diagnosis::{ServiceCircumstances, diagnose_row};
 use crate::domain::tables::WorkTable;
@@ -22,16 +22,15 @@ queries! {
     HAS_BLOCKED_ROWS = ["
         SELECT coalesce(sum(l.blocked), 0) >= $count::bigint
         FROM (SELECT l.blocked FROM crowding_lanes({table}) AS l LIMIT $count) AS l"],
-        tables: ["outbox_queue", "projection_queue"];
+        tables: ["outbox_queue", "inbox_queue", "projection_queue"];
     CONTENTS = [include_str!("claim_window/contents.sql")],
-        tables: ["outbox_queue", "projection_queue"];
+        tables: ["outbox_queue", "inbox_queue", "projection_queue"];
     BLOCKING_EVENT = [include_str!("claim_window/blocking_event.sql")];
     IS_ANY_UNTOUCHED = [include_str!("claim_window/untouched.sql")],
-        tables: ["wh_outbox", "wh_perspective_events"];
+        tables: ["wh_outbox", "wh_inbox_state", "wh_perspective_events"];
 }
 
 const ERROR_CONTEXT: &str = "check whether blocked messages stop a queue";
-const TABLES: [WorkTable; 2] = [WorkTable::Outbox, WorkTable::Perspective];
 
 /// How many rows the first search reads, which every overview pays for. Blocked rows further back
 /// have a backlog ahead of them, and so can't stop the queue yet.
@@ -45,7 +44,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 pub(in crate::store) fn queue_shape(table: WorkTable) -> &'static str {
     match table {
         WorkTable::Perspective => "projection_queue",
-        WorkTable::Outbox | WorkTable::Inbox => "outbox_queue",
+        WorkTable::Inbox => "inbox_queue",
+        WorkTable::Outbox => "outbox_queue",
     }
 }
 
@@ -88,8 +88,8 @@ pub struct Crowding {
 }
 
 /// The queries behind [`find_crowded`], for prefetching.
-pub fn crowding_queries(tx: &ReadTx<'_>) -> [Statement; 2] {
-    TABLES.map(|table| contents_query(tx, table, FIRST_SEARCH_PLACES))
+pub fn crowding_queries(tx: &ReadTx<'_>) -> [Statement; 3] {
+    WorkTable::ALL.map(|table| contents_query(tx, table, FIRST_SEARCH_PLACES))
 }
 
 fn contents_query(tx: &ReadTx<'_>, table: WorkTable, places: i64) -> Statement {
@@ -112,7 +112,7 @@ pub async fn find_crowded(
     let first_results = tx.batch(ERROR_CONTEXT, crowding_queries(tx)).await?;
 
     let mut crowding = Crowding::default();
-    for (table, rows) in TABLES.into_iter().zip(first_results) {
+    for (table, rows) in WorkTable::ALL.into_iter().zip(first_results) {
         let mut contents: Option<WindowContents> = read(ERROR_CONTEXT, &rows)?.pop();
         if contents
             .as_ref()
@@ -129,7 +129,7 @@ pub async fn find_crowded(
 
         // Streams that wait for the service's own retries are normal while the others run.
         let has_stopped = has_stopped(tx, table, &contents, circumstances).await?;
-        if has_stopped || contents.lasting >= USUAL_WINDOW {
+        if has_stopped || contents.lasting >= usual_window(table) {
             let narrowed_by = if contents.blocked < USUAL_WINDOW {
                 tx.prefetch(ERROR_CONTEXT, vec![blocking_event_query(tx)])
                     .await;
@@ -208,7 +208,7 @@ async fn has_stopped(
 /// which looks like a claim.
 async fn any_stays_unclaimed(tx: &mut ReadTx<'_>, table: WorkTable, ids: &[Uuid]) -> Result<bool> {
     let query = statement(IS_ANY_UNTOUCHED)
-        .for_table(table.wh_name())
+        .for_table(super::table_with_schedules(table))
         .param("ids", ids);
 
     let deadline = Instant::now() + LONGEST_PAUSE;

@@ -17,8 +17,7 @@ queries! {
 /// The maximum number of rows to read.
 const MAX_ROWS: i64 = 10_000;
 
-/// Reads the rows of these streams in one table. In the inbox, only unstored events wait for each
-/// other (facts §4).
+/// Reads the rows of these streams in one table. Inbox rows that wait for no other are left out.
 ///
 /// Returns `None` if there are too many, or if the query takes over half a second. It can be slow
 /// because 0.1024.0 has no index on all rows of an outbox stream.
@@ -59,7 +58,7 @@ pub async fn fetch_queued_rows(
 columns!(QueuedRow {
     message_id,
     stream_id,
-    perspective_name,
+    line,
     place,
     position,
     waiting,

@@ -5,6 +5,7 @@ pub mod claim_window;
 pub mod failing_streams;
 pub mod failing_types;
 pub mod followers;
+pub mod lost_parks;
 pub mod overview;
 pub mod parks;
 pub mod pauses;
@@ -16,7 +17,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 use sqlx::postgres::PgRow;
-use sqlx::{FromRow, Row};
+use sqlx::{Decode, FromRow, Postgres, Row, Type};
 use uuid::Uuid;
 
 use super::writes::{claimable, rows, stream_holds};
@@ -43,8 +44,14 @@ pub async fn fetch_by_id(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
 ) -> Result<Vec<(RowKey, DecodedRow<WorkRow>)>> {
+    note_hidden_lock_waiters(tx);
     tx.fetch_keyed(FIND_CONTEXT, "message_id", by_id_query(ids))
         .await
+}
+
+/// Makes the command warn if the role can't see the messages that wait for a lock.
+pub(in crate::store) fn note_hidden_lock_waiters(tx: &ReadTx<'_>) {
+    tx.can_check("wh_lock_waiters");
 }
 
 /// Identifies a work row. The id alone is not enough, because it may be in two tables
@@ -98,6 +105,14 @@ pub async fn lock_lone_rows(
     rows::lock(tx, "lock the rows", table.wh_name(), ids, wait).await
 }
 
+/// The table that has the schedules of a queue that keeps an order. Such an inbox is always split.
+pub(in crate::store) fn table_with_schedules(table: WorkTable) -> &'static str {
+    match table {
+        WorkTable::Inbox => "wh_inbox_state",
+        table => table.wh_name(),
+    }
+}
+
 /// A row's `source_table` and `message_id`.
 struct WorkItemRow(ItemRow);
 
@@ -149,13 +164,24 @@ impl FromRow<'_, PgRow> for WorkRow {
                 .as_ref()
                 .and_then(message::at_most_once_schedule),
             is_state_missing: row.try_get("state_missing")?,
-            has_false_crash: false,
-            // Only some queries select this column.
-            is_unstored: match row.try_get("is_unstored") {
-                Err(sqlx::Error::ColumnNotFound(_)) => false,
-                result => result?,
-            },
+            has_false_error: false,
+            is_unstored: get_if_selected(row, "is_unstored")?,
+            line: get_if_selected::<Option<String>>(row, "line")?
+                .and_then(|name| name.parse().ok()),
+            awaited_lock: get_if_selected(row, "awaited_lock")?,
+            lets_followers_pass: get_if_selected(row, "lets_pass")?,
         };
-        Ok(decoded.without_false_crash())
+        Ok(decoded.without_false_error())
+    }
+}
+
+/// Reads a column that only the queries by id select.
+fn get_if_selected<T>(row: &PgRow, column: &str) -> Result<T, sqlx::Error>
+where
+    T: Default + for<'r> Decode<'r, Postgres> + Type<Postgres>,
+{
+    match row.try_get(column) {
+        Err(sqlx::Error::ColumnNotFound(_)) => Ok(T::default()),
+        result => result,
     }
 }

@@ -138,6 +138,7 @@ pub async fn count_by_state(
     threshold: PoisonThreshold,
 ) -> Result<WorkCountsByTable> {
     const ERROR_CONTEXT: &str = "count the work rows";
+    super::note_hidden_lock_waiters(tx);
     let [counts @ .., returns] = tx
         .batch(ERROR_CONTEXT, count_queries(tx, threshold))
         .await?;

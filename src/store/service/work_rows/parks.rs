@@ -43,10 +43,11 @@ pub struct RecordedSchedule {
     #[sqlx(try_from = "String")]
     pub kind: PostponementKind,
     scheduled_before: Option<Instant>,
+    had_failed_bit: bool,
     /// The row's attempts after our last change.
     attempts: Option<i32>,
     /// The schedule that the change set, or would have set without someone else's longer park.
-    until: Option<Instant>,
+    pub until: Option<Instant>,
     /// Whether no later change has ended it or brought it forward.
     is_standing: bool,
     /// The time for which the application had scheduled the row, before any of our changes.
@@ -90,6 +91,11 @@ impl RecordedSchedule {
             .unwrap_or(now)
             .max(now);
         self.parks_beyond(runs_at) && runs_at <= now.saturating_add(MAX_DELAY)
+    }
+
+    /// Whether the row only has the time that the application had chosen before.
+    pub fn keeps_timer(&self) -> bool {
+        self.until == self.application_schedule
     }
 
     pub fn to_parked_by(&self) -> ParkedBy {
@@ -177,21 +183,29 @@ impl ScheduleHistory {
         current.into_iter().chain(below).collect()
     }
 
-    /// The schedule that the row had before our parks.
-    pub fn schedule_before_parks(&self, row: &WorkRow) -> Option<Instant> {
+    /// The first of the parks that have kept the row waiting without a break.
+    fn first_park<'h>(&'h self, row: &'h WorkRow) -> Option<&'h RecordedSchedule> {
         let changes = self.of(row).skip_while(|it| !it.is_in_effect(row));
-        let mut parks = changes.take_while(|it| it.is_park());
-        let Some(last) = parks.next() else {
-            return row.scheduled_for;
-        };
         // A park that has another end was recorded beside a longer one, or is from an earlier time.
-        parks.fold(last.scheduled_before, |schedule, park| {
-            if park.until == schedule {
-                park.scheduled_before
+        changes.take_while(|it| it.is_park()).reduce(|later, park| {
+            if park.until == later.scheduled_before {
+                park
             } else {
-                schedule
+                later
             }
         })
+    }
+
+    /// The schedule that the row had before our parks.
+    pub fn schedule_before_parks(&self, row: &WorkRow) -> Option<Instant> {
+        self.first_park(row)
+            .map_or(row.scheduled_for, |park| park.scheduled_before)
+    }
+
+    /// Whether the row had the failed bit before our parks. It can't have failed since.
+    pub fn had_failed_bit_before_parks(&self, row: &WorkRow) -> bool {
+        self.first_park(row)
+            .map_or(row.status.is_failed(), |park| park.had_failed_bit)
     }
 
     /// The time for which the application had scheduled the row, if one of our parks has covered it.

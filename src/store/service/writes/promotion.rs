@@ -188,7 +188,7 @@ async fn withhold_errors(
         .map(|to_move| to_move.row)
         .filter(|row| match &row.error {
             Some(error) => error.contains('\\'),
-            None => row.has_false_crash,
+            None => row.has_false_error,
         })
         .map(|row| (row.message_id, json!({"error": null})))
         .collect();

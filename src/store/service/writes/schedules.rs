@@ -57,9 +57,10 @@ pub async fn renew_pauses(
     reschedule(tx, table, values).await
 }
 
-/// The schedule, lease and counter columns.
-pub(super) const SCHEDULE_COLUMNS: [&str; 5] = [
+/// The schedule, lease and counter columns, and the status, to which a park may lend the failed bit.
+pub(super) const SCHEDULE_COLUMNS: [&str; 6] = [
     "scheduled_for",
+    "status",
     "instance_id",
     "lease_expiry",
     "attempts",

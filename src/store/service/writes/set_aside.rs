@@ -13,14 +13,15 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::work_rows::claim_window::queue_shape;
+use crate::store::service::work_rows::table_with_schedules;
 
 queries! {
     FOLLOWERS = [include_str!("set_aside/followers.sql")],
-        tables: ["outbox_queue", "projection_queue"];
+        tables: ["outbox_queue", "inbox_queue", "projection_queue"];
     SET_ASIDE = [include_str!("set_aside/set_aside.sql")],
-        tables: ["wh_outbox", "wh_perspective_events"];
+        tables: ["wh_outbox", "wh_inbox_state", "wh_perspective_events"];
     RESCHEDULE = [include_str!("set_aside/reschedule.sql")],
-        tables: ["wh_outbox", "wh_perspective_events"];
+        tables: ["wh_outbox", "wh_inbox_state", "wh_perspective_events"];
 }
 
 /// A stream may have so many rows that one statement would time out.
@@ -66,7 +67,8 @@ pub async fn set_aside(
     let mut changed = BTreeSet::new();
     for batch in followers.chunks(ROWS_PER_STATEMENT) {
         let update = statement(SET_ASIDE)
-            .for_table(table.wh_name())
+            .for_table(table_with_schedules(table))
+            .param("lends_bit", tx.rules().needs_failed_bit(table))
             .param("ids", column(batch, |row| row.id))
             .param("schedules", column(batch, |row| row.until));
         let ids: Vec<Uuid> = tx.fetch_ids("set the followers aside", update).await?;
@@ -105,7 +107,8 @@ async fn write_schedules(
     schedules: Vec<Option<Instant>>,
 ) -> Result<()> {
     let update = statement(RESCHEDULE)
-        .for_table(table.wh_name())
+        .for_table(table_with_schedules(table))
+        .param("lends_bit", tx.rules().needs_failed_bit(table))
         .param("ids", ids)
         .param("schedules", schedules);
     tx.execute("reschedule the followers", update).await?;

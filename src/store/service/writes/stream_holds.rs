@@ -7,7 +7,7 @@
 //! 2. Just before it commits, it postpones them. A claim that began earlier can't see the change,
 //!    and would take whichever rows it reaches after the commit. Now it finds them scheduled.
 //!    The claims of the inbox and of projections check only the lease again, so it also leases
-//!    their rows.
+//!    their rows. Where only failures hold a stream, they get the failed bit too.
 //! 3. Once such claims have ended, it restores the rows in a second transaction. If that never
 //!    happens, they become due by themselves.
 //!
@@ -29,6 +29,7 @@ use crate::store::column;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
+use crate::store::service::work_rows::table_with_schedules;
 
 queries! {
     HOLD_OUTBOX = [include_str!("stream_holds/claimable_outbox.sql"), HOLD], tables: ["wh_outbox"];
@@ -195,14 +196,6 @@ async fn lock_streams(
     .await
 }
 
-/// The table that has the schedules of held rows. An inbox that keeps an order is always split.
-fn table_with_schedules(table: WorkTable) -> &'static str {
-    match table {
-        WorkTable::Inbox => "wh_inbox_state",
-        table => table.wh_name(),
-    }
-}
-
 /// Finds the outbox streams in which a new message has overtaken the rows that are held. No lock
 /// can prevent that, because the message didn't exist when the stream was held.
 pub async fn find_overtaken(tx: &mut ReadTx<'_>, streams: &[Uuid]) -> Result<BTreeSet<Uuid>> {
@@ -220,6 +213,7 @@ pub async fn find_overtaken(tx: &mut ReadTx<'_>, streams: &[Uuid]) -> Result<BTr
 struct PostponedRow {
     id: Uuid,
     stream_id: Option<Uuid>,
+    status: Option<i32>,
     scheduled_for: Option<Instant>,
     instance_id: Option<Uuid>,
     lease_expiry: Option<Instant>,
@@ -246,6 +240,7 @@ pub(in crate::store) async fn postpone(tx: &mut AuditedTx<'_>) -> Result<Postpon
             .for_table(table_with_schedules(table))
             .param("keys", Vec::from_iter(ids))
             .param("with_lease", holds_with_lease(tx, table))
+            .param("lends_bit", tx.rules().needs_failed_bit(table))
             .param("seconds", POSTPONEMENT_SECONDS);
         let rows: Vec<PostponedRow> = tx.fetch_all("hold the streams", update).await?;
 
@@ -268,6 +263,7 @@ pub(in crate::store) async fn resume(
             .for_table(table_with_schedules(*table))
             .param("keys", column(rows, |row| row.id))
             .param("schedules", column(rows, |row| row.scheduled_for))
+            .param("statuses", column(rows, |row| row.status))
             .param("instances", column(rows, |row| row.instance_id))
             .param("lease_ends", column(rows, |row| row.lease_expiry))
             .param("with_lease", holds_with_lease(tx, *table))

@@ -158,7 +158,10 @@ fn work_row(number: u128) -> WorkRow {
         at_most_once_schedule: None,
         is_state_missing: false,
         is_unstored: false,
-        has_false_crash: false,
+        line: None,
+        awaited_lock: None,
+        lets_followers_pass: false,
+        has_false_error: false,
     }
 }
 

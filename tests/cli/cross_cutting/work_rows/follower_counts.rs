@@ -69,7 +69,7 @@ async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
 
 #[suite::test(any_era)]
 async fn a_count_that_is_too_large_is_unknown(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::V0_4521]);
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-9m")).await;
     db.execute(&format!(

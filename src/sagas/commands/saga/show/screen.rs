@@ -112,7 +112,7 @@ fn headline(row: &SagaRow<SagaDetails>, need: Option<&SagaNeed>) -> String {
         SagaStatus::Running => "is running",
         SagaStatus::Compensating => "is being compensated",
         SagaStatus::Succeeded => "succeeded",
-        SagaStatus::Failed if row.saga.state.as_deref() == Some(library::ROLLED_BACK) => {
+        SagaStatus::Failed if library::is_rolled_back(row.saga.state.as_deref()) => {
             "was rolled back"
         }
         SagaStatus::Failed => "failed",

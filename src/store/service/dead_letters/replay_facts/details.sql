@@ -117,10 +117,11 @@ LEFT JOIN LATERAL (
 ) AS image ON true
 CROSS JOIN LATERAL (
     -- A dead letter doesn't have its row's status, but a message without an attempt can't have been backing off.
-    SELECT coalesce(saved.scheduled_for, (d.envelope ->> 'scheduled_for')::timestamptz) AS scheduled_for,
+    SELECT own_time(coalesce(saved.scheduled_for, (d.envelope ->> 'scheduled_for')::timestamptz)) AS scheduled_for,
            coalesce(has_failed(saved), d.attempts_when_dlq > 0) AS is_failed,
            coalesce(saved.coalesce_group, d.envelope ->> 'coalesce_group') IS NOT NULL AS is_grouped
-    FROM jsonb_to_record(coalesce(image.before, '{}')) AS saved (status int, scheduled_for timestamptz, coalesce_group text)
+    FROM jsonb_to_record(coalesce(image.before, '{}'))
+        AS saved (status int, error text, failure_reason int, scheduled_for timestamptz, coalesce_group text)
 ) AS was
 LEFT JOIN LATERAL (
     SELECT e.version, e.commit_sequence, e.scope, e.flags, e.created_at

@@ -10,7 +10,7 @@ WITH parked AS MATERIALIZED (
     JOIN readable_items AS i ON i.operation_id = o.operation_id
     JOIN outbox_rows AS w ON w.message_id = i.message_id
     WHERE o.action = 'park' AND is_step_of_trial(o) AND o.service = $service
-      AND w.scheduled_for = 'infinity' AND (has_failed(w) AND shows_lasting_rejection(w.error)) IS NOT TRUE
+      AND w.scheduled_for >= endless_from() AND (has_failed(w) AND shows_lasting_rejection(w.error)) IS NOT TRUE
 )
 SELECT w.message_id, w.stream_id, nullif(w.destination::text, '') AS destination, park.operation_id AS protected_by,
        park.is_own IS TRUE AS is_own, w.is_behind_trial

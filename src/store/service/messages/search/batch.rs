@@ -14,6 +14,7 @@ use crate::store::postgres::lenient::{DeepJson, LossyText};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::filters::substring_pattern;
+use crate::store::service::work_rows::note_hidden_lock_waiters;
 
 queries! {
     DEAD_LETTERS = [include_str!("dead_letters.sql"), CANDIDATES],
@@ -73,6 +74,7 @@ impl Batch {
         search: &ContentSearch,
         timeout: Duration,
     ) -> Result<BatchResult> {
+        note_hidden_lock_waiters(tx);
         let mut query = self.to_statement(search);
         if matches!(
             self.place,

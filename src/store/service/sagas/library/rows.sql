@@ -15,27 +15,35 @@ WITH saga_documents AS NOT MATERIALIZED (
            CASE s.data ->> 'Status'
                WHEN '0' THEN 'Pending' WHEN '1' THEN 'Running' WHEN '2' THEN 'Completed'
                WHEN '3' THEN 'CompletedWithFailures' WHEN '4' THEN 'Failed' WHEN '5' THEN 'Reset'
-               WHEN '6' THEN 'Abandoned' ELSE s.data ->> 'Status'
+               WHEN '6' THEN 'Abandoned' WHEN '7' THEN 'Canceled' WHEN '8' THEN 'Stalled' ELSE s.data ->> 'Status'
            END AS status,
            lower(s.data ->> 'Outcome') IN ('2', 'rollback') AS is_rolled_back,
            has_saga_claim(s, 'saga-abandoned:') AS has_abandonment_claim,
            has_saga_claim(s, 'saga-outcome:') AS has_outcome_claim,
-           has_saga_claim(s, 'saga-completed:') AS has_completion_claim
+           has_saga_claim(s, 'saga-completed:') AS has_completion_claim,
+           stalls_sagas() AND has_saga_claim(s, 'saga-closed:') AS has_closing_claim
     FROM saga_documents AS s
 ), saga AS NOT MATERIALIZED (
     SELECT s.*, coalesce(nullif(s.data ->> 'SagaName', ''), s.table_name) AS name,
            CASE
                WHEN lower(s.status) = 'completedwithfailures' THEN 'CompletedWithFailures'
                WHEN lower(s.status) = 'failed' THEN 'Failed'
+               WHEN lower(s.status) = 'canceled' THEN 'Canceled'
+               -- Before an upgrade, the same status meant that it had stalled.
+               WHEN stalls_sagas() AND lower(s.status) = 'abandoned'
+                    AND (NOT s.has_abandonment_claim OR s.has_outcome_claim OR s.has_completion_claim OR s.has_closing_claim)
+                   THEN 'AbandonedAtDeadline'
                -- A rollback and a dispatched completion may leave the status as it was.
                WHEN s.is_rolled_back THEN 'RolledBack'
                WHEN lower(s.status) = 'completed' THEN 'Completed'
                WHEN s.data ->> 'CompletionEventDispatched' = 'true' THEN 'CompletionDispatched'
-               -- The only outcome of an abandoned saga is a rollback.
-               WHEN lower(s.status) = 'abandoned' OR s.has_abandonment_claim
+               WHEN s.has_closing_claim THEN 'Closed'
+               -- The only outcome of a saga that its watchdog gave up on is a rollback.
+               WHEN NOT stalls_sagas() AND (lower(s.status) = 'abandoned' OR s.has_abandonment_claim)
                    THEN CASE WHEN s.has_outcome_claim THEN 'RolledBack' ELSE 'Abandoned' END
                WHEN s.has_completion_claim THEN 'CompletionDispatched'
                WHEN s.has_outcome_claim THEN 'OutcomeSignalled'
+               WHEN lower(s.status) = 'stalled' OR s.has_abandonment_claim THEN 'Stalled'
                ELSE s.status
            END AS state
     FROM saga_facts AS s

@@ -4,7 +4,8 @@
 , open AS MATERIALIZED (
     SELECT s.id FROM saga AS s
     WHERE s.name = 'saga name' AND (s.state IN (
-        'Completed', 'CompletedWithFailures', 'Failed', 'RolledBack', 'CompletionDispatched', 'OutcomeSignalled'
+        'Completed', 'CompletedWithFailures', 'Failed', 'RolledBack', 'Canceled', 'AbandonedAtDeadline',
+        'CompletionDispatched', 'OutcomeSignalled', 'Closed'
     )) IS NOT TRUE
 ), progress AS MATERIALIZED (
     SELECT i.saga_id, max(i.updated_at) AS updated_at,
@@ -32,8 +33,8 @@
 SELECT s.id AS saga_id, CASE WHEN ended.is_probable THEN 'ProbablyComplete' ELSE s.state END AS state,
        s.created_at AS started_at, greatest(s.updated_at, p.updated_at) AS updated_at,
        tick.stream_id IS NOT NULL AS watched, tick.due_at AS tick_due_at, tick.armed_at AS tick_armed_at,
-       CASE WHEN s.state = 'Abandoned' THEN s.has_abandonment_claim END AS has_abandonment_claim,
-       CASE WHEN s.state = 'Abandoned' THEN lower(s.status) = 'abandoned' END AS needs_reset,
+       CASE WHEN s.state IN ('Abandoned', 'Stalled') THEN s.has_abandonment_claim END AS has_abandonment_claim,
+       CASE WHEN s.state IN ('Abandoned', 'Stalled') THEN lower(s.status) IN ('abandoned', 'stalled') END AS needs_reset,
        hook.name AS failed_hook, s.data ->> 'TotalItems' AS total_items,
        items.done AS done_items, items.failed AS failed_items, p.skipped AS skipped_items, p.running AS running_items
 FROM saga AS s

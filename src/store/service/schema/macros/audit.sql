@@ -74,7 +74,7 @@ wait_end_of($item) := coalesce($item.after ->> 'parked_until', $item.after ->> '
 keeps_schedule($schedule, $recorded) :=
     CASE WHEN $schedule > $recorded AND $schedule < $recorded + pause_memory()
          THEN mod((extract(epoch FROM $schedule - $recorded) * 1000000)::bigint, renewal_step_micros()) = 0
-         ELSE $schedule = $recorded
+         ELSE timestamptz_smaller($schedule, endless_from()) = timestamptz_smaller($recorded, endless_from())
     END;
 
 -- Whether an operation has put off its items with `--at`.

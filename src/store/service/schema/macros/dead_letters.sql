@@ -60,7 +60,8 @@ is_in_work_table($letter) :=
         WHEN $letter.source_table = 'wh_outbox'
             THEN (SELECT w.message_id FROM outbox_rows AS w WHERE w.message_id = $letter.source_id)
         WHEN is_received($letter)
-            THEN (SELECT w.message_id FROM inbox_rows AS w WHERE w.message_id = $letter.source_id)
+            THEN coalesce((SELECT w.message_id FROM inbox_rows AS w WHERE w.message_id = $letter.source_id),
+                          lock_waiter_of($letter.source_id))
         ELSE (SELECT w.event_work_id FROM perspective_rows AS w WHERE w.event_work_id = $letter.source_id)
     END IS NOT NULL;
 
@@ -71,6 +72,7 @@ waits_in_work_table($letter) :=
             THEN (SELECT w.processed_at IS NULL FROM perspective_rows AS w WHERE w.event_work_id = $letter.source_id)
         WHEN is_received($letter)
             THEN (SELECT w.processed_at IS NULL FROM inbox_states AS w WHERE w.message_id = $letter.source_id)
+                 OR lock_waiter_of($letter.source_id) IS NOT NULL
         ELSE (SELECT w.processed_at IS NULL FROM outbox_rows AS w WHERE w.message_id = $letter.source_id)
     END IS TRUE;
 

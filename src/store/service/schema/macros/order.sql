@@ -50,21 +50,24 @@ in_emission_order($messages) :=
 -- The rows of one store call share their time, and only a position tells them apart. A row without one comes last.
 position_of($row) := coalesce($row.emission_position, 9223372036854775807);
 
--- The sort key of the rows in an outbox stream. Only `created_at` decides which of them block others (facts §4).
-outbox_order_columns($row) := $row.created_at, position_of($row), $row.message_id;
+-- The sort key of the rows in an outbox stream. Only the place decides which of them block others (facts §4).
+outbox_order_columns($row) := outbox_place($row), position_of($row), $row.message_id;
 
 -- The sort key of the rows in an inbox stream, which decides which unstored events wait for others (facts §4).
 inbox_order_columns($row) := $row.received_at, place_in_delivery($row.message_id), $row.message_id;
 
 -- The rows of one delivery share their time. A service with arrival positions sorts them by sender, itself first, and
--- then by the sender's sequence. In other services this is empty, so that the id decides.
+-- then by the sender's sequence. One that claims by position goes on to the sender's version, but does all that only
+-- for unstored events. For other rows this is empty, so that the id decides.
 place_in_delivery($message_id) :=
     coalesce(CASE WHEN has_arrival_positions() THEN (
         SELECT coalesce(nullif(delivered.source_service_id, (SELECT own.service_id FROM service_config AS own LIMIT 1)),
                         nil_uuid())
                || lpad(to_hex(coalesce(nullif(delivered.source_commit_sequence, 0), 9223372036854775807)), 16, '0')
+               || if_claims_by_position(lpad(to_hex(coalesce(delivered.source_stream_version, 9223372036854775807)), 16, '0'), '')
         FROM inbox_rows AS delivered
         WHERE delivered.message_id = $message_id
+          AND if_claims_by_position(delivered.is_event AND delivered.chain_emitted_at IS NULL, true)
     ) END, '') COLLATE "C";
 
 -- What `was_sent_after` needs to know about the message of a dead letter.

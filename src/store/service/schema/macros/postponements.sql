@@ -183,7 +183,7 @@ row_postponements_of($row, $service_name) :=
         FROM (SELECT * FROM schedule_changes AS c WHERE c.message_id = $row.message_id AND c.service = $service_name OFFSET 0) AS c
         WHERE has_own_wait($row) AND $row.coalesce_group IS NULL
           AND wh_table_name(c.source_table) = $row.source_table AND c.kind IS NOT NULL AND c.is_standing
-          AND c.until <= $row.scheduled_for
+          AND c.until <= own_time($row.scheduled_for)
     )
     SELECT kind, actor, role, reason, until FROM standing
     UNION ALL
@@ -197,7 +197,7 @@ row_postponements_of($row, $service_name) :=
                WHEN has_retry_wait($row) AND $row.source_table <> 'wh_outbox' THEN 'backing-off'
                ELSE wait_kind_of($row)
            END,
-           NULL, NULL, NULL, $row.scheduled_for
+           NULL, NULL, NULL, own_time($row.scheduled_for)
     WHERE has_own_wait($row) AND $row.coalesce_group IS NULL
       AND NOT EXISTS (SELECT FROM standing WHERE keeps_schedule($row.scheduled_for, until) AND attempts = $row.attempts);
 

@@ -42,6 +42,9 @@ due_since($row) :=
          ELSE $row.created_at
     END;
 
+-- The same, or null if the row waits for a time of its own.
+waiting_since($row) := CASE WHEN NOT has_own_wait($row) THEN due_since($row) END;
+
 -- When a message was last replayed or unparked, or null.
 returned_at($message_id) :=
     SELECT max(change.at) FROM releases AS change WHERE change.message_id = $message_id AND returns_messages(change);

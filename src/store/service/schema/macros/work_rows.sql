@@ -7,7 +7,7 @@ rewind_bit() := 32;
 
 -- No index tests the bit, but idx_outbox_status_created_at serves the comparison in every era. With `<> 0`, the planner
 -- estimates the rows by the comparison alone.
-has_failed($row) := $row.status >= failed_bit() AND ($row.status & failed_bit()) <> 0;
+has_failed($row) := $row.status >= failed_bit() AND (own_status($row) & failed_bit()) <> 0;
 
 -- `processed_at IS NULL` in a form that no partial index matches. With the statistics of a drained queue, those indexes
 -- look empty, and the planner would read one of them whole instead of using the key.
@@ -19,6 +19,10 @@ inbox_rows_by_id($ids) :=
     SELECT w.*
     FROM (SELECT DISTINCT unnest($ids::uuid[])) AS asked (id)
     CROSS JOIN LATERAL (SELECT * FROM inbox_rows AS w WHERE w.message_id = asked.id OFFSET 0) AS w;
+
+-- The id itself if its message has left the inbox to wait for a lock, and otherwise null.
+lock_waiter_of($message_id) :=
+    SELECT waiter.parked_message_id FROM lock_waiters AS waiter WHERE waiter.parked_message_id = $message_id;
 
 is_due($row) := $row.scheduled_for IS NULL OR $row.scheduled_for <= now();
 
@@ -40,7 +44,7 @@ is_set_aside($row) := is_postponed($row) AND has_aside_mark($row);
 has_own_wait($row) := is_postponed($row) AND NOT has_aside_mark($row);
 
 -- Whether it is parked without an end. This is null for a row without a schedule.
-is_parked($row) := $row.scheduled_for = 'infinity' AND NOT has_aside_mark($row);
+is_parked($row) := $row.scheduled_for >= endless_from() AND NOT has_aside_mark($row);
 
 is_postponed($row) := coalesce($row.scheduled_for > now(), false);
 
@@ -75,9 +79,10 @@ could_be_claimed($row) := is_unprocessed($row) AND NOT is_scheduled_ahead($row) 
 can_be_set_aside($row) := could_be_claimed($row) OR is_unprocessed($row) AND is_backing_off($row) AND is_free_of_workers($row);
 
 -- Whether a row differs in this column from its earlier `$image` only because it was set aside, because its pause was
--- renewed, or because a change was killed while it held the row's stream.
+-- renewed, because of the form in which a park is stored, or because a change was killed while it held the row's stream.
 is_incidental_change($row, $column, $image) :=
     $column IN ('instance_id', 'lease_expiry') AND (has_aside_mark($row) OR has_hold_lease($row))
+    OR if_lends_failed_bit($column = 'status' AND $row.status # ($image ->> 'status')::int = failed_bit(), false) IS TRUE
     OR $column = 'scheduled_for' AND keeps_schedule($row.scheduled_for, ($image ->> 'scheduled_for')::timestamptz) IS TRUE
     OR $column = 'scheduled_for' AND coalesce(($image ->> 'scheduled_for')::timestamptz <= now(), true)
        AND (has_aside_mark($row) OR $row.scheduled_for IS NOT NULL AND NOT is_scheduled_ahead($row));
@@ -87,30 +92,6 @@ without_owner($image) := $image - 'intake_owner';
 
 -- Whether an outbox row has a place in its stream. idx_outbox_stream_run covers these rows, and the grouped ones.
 is_in_line($row) := $row.processed_at IS NULL AND $row.published_at IS NULL AND $row.coalesce_group IS NULL;
-
--- Whether an unstored event blocks the later ones of its stream.
-event_blocks($event) := is_postponed($event) OR is_leased_forever($event);
-
--- Whether a projection item blocks the later ones of its stream and projection.
-item_blocks($item) := is_postponed($item) OR has_timed_lease($item);
-
--- The lanes of `outbox_queue` or `projection_queue` in which blocked rows compete for the claim's window (facts §16.6).
--- Each has its head and the number of those rows.
-crowding_lanes($queue) :=
-    SELECT head.id AS head, head.stream_id, behind.blocked
-    FROM (
-        SELECT DISTINCT ON (b.stream_id, b.perspective_name) b.id, b.stream_id, b.perspective_name, b.place
-        FROM $queue AS b
-        WHERE b.scheduled_for > now() AND b.stream_id IS NOT NULL
-        ORDER BY b.stream_id, b.perspective_name, b.place
-    ) AS head
-    CROSS JOIN LATERAL (
-        SELECT count(*) AS blocked
-        FROM $queue AS r
-        WHERE r.stream_id = head.stream_id AND r.perspective_name = head.perspective_name AND r.place > head.place
-          AND r.wants_place
-    ) AS behind
-    WHERE behind.blocked > 0;
 
 -- Whether the coalesce worker is late for an outbox row. Five minutes is its longest pause between two tries (facts
 -- §1.1).
@@ -165,30 +146,49 @@ outbox_columns($row) :=
     'wh_outbox' AS source_table, $row.message_id, $row.stream_id, $row.message_type::text, $row.destination::text,
     NULL::text AS handler_name, NULL::text AS perspective_name, NULL::uuid AS event_id, NULL::int AS failures,
     $row.created_at, $row.coalesce_group, schedule_metadata($row.metadata) AS schedule,
-    false AS state_missing, false AS is_unstored, work_state_columns($row);
+    false AS state_missing, false AS is_unstored, NULL::text AS line, NULL::text AS awaited_lock,
+    message_lets_pass($row) AS lets_pass, work_state_columns($row);
 
 inbox_columns($row) :=
     'wh_inbox' AS source_table, $row.message_id, $row.stream_id, $row.message_type::text, NULL::text AS destination,
     $row.handler_name::text, NULL::text AS perspective_name, NULL::uuid AS event_id, NULL::int AS failures,
     $row.received_at AS created_at, NULL::text AS coalesce_group, schedule_metadata($row.metadata) AS schedule,
-    $row.state_missing, $row.is_unstored, work_state_columns($row);
+    $row.state_missing, $row.is_unstored, inbox_line_of($row) AS line, NULL::text AS awaited_lock,
+    inbox_row_lets_pass($row) AS lets_pass, work_state_columns($row);
+
+-- A message of `lock_waiters` stands for an inbox row that has been due since it began to wait.
+lock_waiter_columns($row) :=
+    'wh_inbox' AS source_table, $row.parked_message_id AS message_id, $row.stream_id,
+    $row.parked_message ->> 'message_type' AS message_type, NULL::text AS destination,
+    $row.parked_message #>> '{inbox_row,handler_name}' AS handler_name, NULL::text AS perspective_name,
+    NULL::uuid AS event_id, NULL::int AS failures, $row.requested_at AS created_at, NULL::text AS coalesce_group,
+    NULL::jsonb AS schedule, false AS state_missing, false AS is_unstored, 'lock' AS line,
+    concat_ws('/', $row.lock_name, nullif($row.lock_key, '')) AS awaited_lock, false AS lets_pass, 1 AS status,
+    coalesce(try_int($row.parked_message #>> '{inbox_state,attempts}'), 0) AS attempts, NULL::text AS error,
+    NULL::int AS failure_reason, NULL::uuid AS instance_id, NULL::timestamptz AS lease_expiry,
+    NULL::timestamptz AS scheduled_for, NULL::timestamptz AS processed_at, NULL::int AS partition_number;
 
 projection_item_columns($row) :=
     'wh_perspective_events' AS source_table, $row.event_work_id AS message_id, $row.stream_id,
     NULL::text AS message_type, NULL::text AS destination, NULL::text AS handler_name, $row.perspective_name::text,
     $row.event_id, $row.failures, $row.created_at, NULL::text AS coalesce_group, NULL::jsonb AS schedule,
-    false AS state_missing, false AS is_unstored, work_state_columns($row);
+    false AS state_missing, false AS is_unstored, NULL::text AS line, NULL::text AS awaited_lock,
+    item_lets_pass($row) AS lets_pass, work_state_columns($row);
 
 work_state_columns($row) :=
-    $row.status, $row.attempts, error_start($row.error) AS error, $row.failure_reason, $row.instance_id,
-    $row.lease_expiry, $row.scheduled_for, $row.processed_at, $row.partition_number;
+    own_status($row) AS status, $row.attempts, error_start($row.error) AS error, $row.failure_reason, $row.instance_id,
+    $row.lease_expiry, own_time($row.scheduled_for) AS scheduled_for, $row.processed_at, $row.partition_number;
+
+-- The stored columns that the macros for a row's state read.
+queue_state_columns($row) :=
+    $row.status, $row.error, $row.failure_reason, $row.instance_id, $row.lease_expiry, $row.scheduled_for, $row.processed_at;
 
 -- The columns of `RowTraces` that all work tables have. The row may be missing, in which case its id is null.
 outcome_row_columns($row, $id) :=
     $id IS NOT NULL AS exists, $id IS NOT NULL AND $row.processed_at IS NULL AS waits,
     is_parked($row) IS TRUE AS is_parked, has_failed($row) IS TRUE AS has_failed, $row.attempts,
     is_leased($row) IS TRUE AS is_leased,
-    error_start($row.error) AS error, CASE WHEN $row.scheduled_for > now() THEN $row.scheduled_for END AS due_at;
+    error_start($row.error) AS error, CASE WHEN $row.scheduled_for > now() THEN own_time($row.scheduled_for) END AS due_at;
 
 -- The version that `migrate run --stand-alone` wrote. It is null if a service created the schema, or has migrated it since.
 stand_alone_mark() :=

@@ -10,10 +10,10 @@ SELECT i.message_id, o.service, place.source_table, o.operation_id, i.ordinal AS
                  WHERE parent.operation_id = o.parent_id) THEN 'compensated'
            ELSE 'parked'
        END AS kind,
-       wait_end_of(i) AS until,
+       own_time(wait_end_of(i)) AS until,
        -- The attempts that our last change has left.
        first_value(coalesce(i.after ->> 'attempts', i.before ->> 'attempts')::int) OVER newest_first AS attempts,
-       was.scheduled_for AS scheduled_before,
+       was.scheduled_for AS scheduled_before, has_failed_bit(was) IS TRUE AS had_failed_bit,
        row_number() OVER newest_first AS recency,
        -- A change stands until a later one brings the row forward, or moves it away or back. Extending it doesn't end it.
        -- A change that leaves the row waiting for someone else lists the parks that it has ended.
@@ -45,7 +45,8 @@ CROSS JOIN LATERAL (
     SELECT CASE i.source_table WHEN 'broker' THEN 'inbox' ELSE i.source_table END AS source_table
 ) AS place
 CROSS JOIN LATERAL (
-    SELECT (i.before ->> 'scheduled_for')::timestamptz AS scheduled_for, (i.before ->> 'status')::int AS status,
+    SELECT own_time((i.before ->> 'scheduled_for')::timestamptz) AS scheduled_for, (i.before ->> 'status')::int AS status,
+           i.before ->> 'error' AS error, (i.before ->> 'failure_reason')::int AS failure_reason,
            (i.before ->> 'instance_id')::uuid AS instance_id, (i.before ->> 'lease_expiry')::timestamptz AS lease_expiry
 ) AS was
 WHERE i.result = 'done' AND can_end_park(o) AND NOT was_undone(i)

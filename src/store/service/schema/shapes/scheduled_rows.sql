@@ -1,16 +1,13 @@
 -- The unprocessed rows of all work tables that wait for a time, with the columns that row_postponements_of reads.
 SELECT w.*
 FROM (
-    SELECT 'wh_outbox' AS source_table, w.message_id, w.status, w.attempts, w.instance_id, w.lease_expiry,
-           w.scheduled_for, w.processed_at, w.coalesce_group, w.metadata
+    SELECT 'wh_outbox' AS source_table, w.message_id, w.attempts, queue_state_columns(w), w.coalesce_group, w.metadata
     FROM outbox_rows AS w
     UNION ALL
-    SELECT 'wh_inbox', w.message_id, w.status, w.attempts, w.instance_id, w.lease_expiry,
-           w.scheduled_for, w.processed_at, NULL::text, w.metadata
+    SELECT 'wh_inbox', w.message_id, w.attempts, queue_state_columns(w), NULL::text, w.metadata
     FROM stateful_inbox AS w
     UNION ALL
-    SELECT 'wh_perspective_events', w.event_work_id, w.status, w.attempts, w.instance_id, w.lease_expiry,
-           w.scheduled_for, w.processed_at, NULL::text, NULL::jsonb
+    SELECT 'wh_perspective_events', w.event_work_id, w.attempts, queue_state_columns(w), NULL::text, NULL::jsonb
     FROM perspective_rows AS w
 ) AS w
 WHERE is_unprocessed(w) AND has_own_wait(w)

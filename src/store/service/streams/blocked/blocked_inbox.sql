@@ -1,21 +1,27 @@
 -- Defines `head` for page.sql: the inbox streams that are blocked or stalled (facts §4). A stream's head is its
--- earliest stalled row, or else its earliest blocking one. Only an event that isn't stored yet can block. A row without
--- a stream is listed on its own. Without $is_thorough, indexes cover the search.
+-- earliest stalled row, or else its earliest blocking one. A row without a stream is listed on its own.
+-- Without $is_thorough, indexes cover the search.
 WITH suspect (stream_id, message_id, received_at, blocks, stalled) AS (
     -- The row is parked, or leased forever.
-    SELECT s.stream_id, s.message_id, s.received_at, s.is_unstored, true
+    SELECT s.stream_id, s.message_id, s.received_at, inbox_row_blocks(s), true
     FROM inbox_states AS s
     WHERE ($is_thorough OR $has_schedule_index) AND s.processed_at IS NULL
       AND (is_parked(s) OR $is_thorough AND is_leased_forever(s) AND is_due(s))
     UNION ALL
-    -- The event is postponed for a while.
-    SELECT s.stream_id, s.message_id, s.received_at, true, false
+    -- The row is postponed for a while. One that is set aside for longer than any other waits has been left behind.
+    SELECT s.stream_id, s.message_id, s.received_at, inbox_row_blocks(s),
+           has_aside_mark(s) AND (s.scheduled_for <= max(s.scheduled_for) FILTER (WHERE has_own_wait(s))
+               OVER (PARTITION BY s.stream_id, s.is_event)) IS NOT TRUE
     FROM inbox_states AS s
     WHERE ($is_thorough OR $has_schedule_index) AND s.processed_at IS NULL
-      AND s.scheduled_for > now() AND NOT is_parked(s) AND s.is_unstored
+      AND s.scheduled_for > now() AND (inbox_row_blocks(s) OR if_only_failures_hold(is_parked(s) OR has_aside_mark(s), false))
+    UNION ALL
+    SELECT w.stream_id, w.parked_message_id, w.requested_at, w.stream_id IS NOT NULL, false
+    FROM lock_waiters AS w
+    WHERE w.parked_message_id IS NOT NULL
     UNION ALL
     -- The service may never stop retrying the row.
-    SELECT s.stream_id, s.message_id, s.received_at, s.is_unstored, true
+    SELECT s.stream_id, s.message_id, s.received_at, inbox_row_blocks(s), true
     FROM inbox_states AS s
     WHERE s.processed_at IS NULL AND is_retried_past_limit(s, s.message_id, s.attempts, $last_try)
     UNION ALL

@@ -5,7 +5,7 @@
 -- working on block a lane, it is left out unless $include_working is set.
 WITH item AS NOT MATERIALIZED (
     SELECT w.stream_id, w.perspective_name::text COLLATE "C" AS perspective_name, w.event_work_id, w.event_id,
-           w.created_at, w.scheduled_for, w.instance_id, w.lease_expiry, w.attempts, w.tries, w.status,
+           item_place(w) AS place, w.created_at, w.attempts, w.tries, queue_state_columns(w),
            w.processed_at IS NULL AS is_waiting, is_postponed(w) AS is_postponed, has_timed_lease(w) AS is_leased,
            -- No instance claims an item that has neither a partition nor a stream with an owner.
            w.processed_at IS NULL AND w.partition_number IS NULL AND NOT EXISTS (
@@ -14,7 +14,7 @@ WITH item AS NOT MATERIALIZED (
                  AND (NOT $ignores_lapsed_owners OR a.assigned_instance_id = ANY ($live_instances))
            ) AS is_unassigned
     FROM perspective_rows AS w
-    WHERE $streams::uuid[] IS NULL OR w.stream_id = ANY ($streams)
+    WHERE ($streams::uuid[] IS NULL OR w.stream_id = ANY ($streams)) AND (w.processed_at IS NULL OR NOT item_lets_pass(w))
 ), due_item AS NOT MATERIALIZED (
     -- No index finds the problems of these.
     SELECT * FROM item AS i WHERE $is_thorough AND i.is_waiting AND NOT i.is_postponed
@@ -25,8 +25,8 @@ WITH item AS NOT MATERIALIZED (
     WHERE must_rewind(c) OR is_cursor_locked(c)
 ), suspect AS (
     -- The item's own columns show the problem.
-    SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at,
-           i.is_postponed OR i.is_leased AS blocks,
+    SELECT i.stream_id, i.perspective_name, i.event_work_id, i.place, i.created_at,
+           item_blocks(i) AS blocks,
            CASE WHEN i.is_postponed
                 THEN is_parked(i) OR is_set_aside(i)
                      OR i.is_waiting AND is_retried_past_limit(i, i.event_work_id, i.tries, $last_try)
@@ -45,7 +45,7 @@ WITH item AS NOT MATERIALIZED (
     UNION ALL
     -- The item is leased again and again without an error, because its event is missing or has gone without a commit
     -- sequence for a minute.
-    SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at,
+    SELECT i.stream_id, i.perspective_name, i.event_work_id, i.place, i.created_at,
            i.is_leased AS blocks, true AS stalled, false AS is_being_worked_on, false AS is_left_behind
     FROM due_item AS i
     WHERE NOT is_collective(i) AND NOT EXISTS (
@@ -55,19 +55,19 @@ WITH item AS NOT MATERIALIZED (
     )
     UNION ALL
     -- The item is leased again and again, because its event has no body (facts §6.37).
-    SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at,
+    SELECT i.stream_id, i.perspective_name, i.event_work_id, i.place, i.created_at,
            i.is_leased AS blocks, true AS stalled, false AS is_being_worked_on, false AS is_left_behind
     FROM due_item AS i
     WHERE i.attempts > 1 AND NOT is_collective(i) AND lacks_body(i.event_id)
     UNION ALL
     -- The item's cursor is locked or must rewind.
-    SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at,
+    SELECT i.stream_id, i.perspective_name, i.event_work_id, i.place, i.created_at,
            i.is_leased AS blocks, c.is_overdue AS stalled, false AS is_being_worked_on, false AS is_left_behind
     FROM busy_cursor AS c
     JOIN due_item AS i ON i.stream_id = c.stream_id AND i.perspective_name = c.perspective_name
     UNION ALL
     -- Only the stream's owner may claim the item. The owner has stopped, but is still registered or connected.
-    SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at,
+    SELECT i.stream_id, i.perspective_name, i.event_work_id, i.place, i.created_at,
            false AS blocks, true AS stalled, false AS is_being_worked_on, false AS is_left_behind
     FROM wh_active_streams AS a
     JOIN due_item AS i ON i.stream_id = a.stream_id
@@ -84,7 +84,7 @@ WITH item AS NOT MATERIALIZED (
     CROSS JOIN LATERAL (SELECT (s.is_being_worked_on AND NOT $include_working) IS TRUE) AS work (is_harmless)
     CROSS JOIN LATERAL (SELECT NOT s.blocks AND NOT s.stalled) AS cursor (only_waits)
     ORDER BY s.stream_id, s.perspective_name, s.is_left_behind DESC, s.blocks DESC, is_harmless, only_waits,
-             s.event_id, s.stalled DESC
+             s.place, s.stalled DESC
 ), head AS (
     SELECT 'wh_perspective_events' AS source_table, s.stream_id, s.perspective_name, s.event_work_id AS message_id,
            s.created_at AS since, s.blocks, s.stalled,

@@ -3,16 +3,12 @@
 SELECT i.instance_id, unsent.*,
        (SELECT true
         FROM (
-            SELECT r.stream_id, r.created_at
+            SELECT r.stream_id, r.created_at, r.emission_position
             FROM outbox_rows AS r
             WHERE is_in_line(r) AND r.instance_id IS NULL AND is_due(r) AND due_since(r) < now() - usual_wait()
             LIMIT $max_rows
         ) AS r
-        WHERE (
-            SELECT true FROM outbox_rows AS head
-            WHERE head.stream_id = r.stream_id AND head.scheduled_for > now() AND head.created_at < r.created_at
-            LIMIT 1
-        ) IS NULL
+        WHERE NOT is_behind_blocker(r)
         LIMIT 1) IS NOT NULL AS has_unclaimed_rows
 FROM wh_service_instances AS i
 CROSS JOIN LATERAL (
@@ -28,6 +24,8 @@ CROSS JOIN LATERAL (
             FROM outbox_rows AS w
             WHERE w.instance_id = i.instance_id AND w.lease_expiry >= now() AND w.processed_at IS NULL
               AND w.error IS NULL AND is_due(w) AND due_since(w) < now() - late_after()
+              -- The worker's fetch leaves out such rows, so they say nothing about the instance.
+              AND if_only_failures_hold(NOT is_behind_blocker(w), true)
             ORDER BY w.lease_expiry DESC
             LIMIT $max_rows
         ) AS held

@@ -15,6 +15,8 @@ LEFT JOIN LATERAL (
     UNION ALL
     SELECT 'wh_inbox', i.stream_id, i.message_id, NULL FROM inbox_rows AS i WHERE i.message_id = $id
     UNION ALL
+    SELECT 'wh_inbox', w.stream_id, w.parked_message_id, NULL FROM lock_waiters AS w WHERE w.parked_message_id = $id
+    UNION ALL
     SELECT 'wh_perspective_events', p.stream_id, p.event_work_id, NULL
     FROM perspective_rows AS p WHERE p.event_work_id = $id
     UNION ALL

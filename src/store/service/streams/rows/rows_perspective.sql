@@ -1,6 +1,6 @@
 -- Reads projection rows by id, with their context. The three rows_*.sql files return the same columns, so they can be
 -- combined.
-SELECT projection_item_columns(w), w.claimed_at, is_idle_work(w.priority, w.created_at) AS is_idle, NULL::bigint AS position,
+SELECT projection_item_columns(w), w.claimed_at, is_idle_work(w.priority, w.created_at) AS is_idle, item_position(w) AS position,
        a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_expiry,
        a.assigned_instance_id IS NOT NULL AND is_connected(a.assigned_instance_id) AS owner_connected,
        w.stamped, w.event_id IS NOT NULL AND w.stamped IS NULL AS event_missing,

@@ -5,12 +5,14 @@ FROM (
     SELECT item.*,
            CASE WHEN open THEN count(*) FILTER (WHERE open) OVER (PARTITION BY stream_id ORDER BY at, sequence, tie) END
                AS position,
-           count(*) FILTER (WHERE blocks) OVER (PARTITION BY stream_id ORDER BY at)
-               - count(*) FILTER (WHERE blocks) OVER (PARTITION BY stream_id, at) AS before
+           CASE WHEN is_timer THEN 0 ELSE count(*) FILTER (WHERE blocks) OVER (
+               PARTITION BY stream_id ORDER BY in_claims GROUPS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING
+           ) END AS before
     FROM (
         SELECT w.stream_id, w.created_at AS at, position_of(w) AS sequence,
-               w.message_id AS tie, w.message_id, w.processed_at IS NULL AS open,
-               coalesce(w.scheduled_for > now() AND w.processed_at IS NULL AND w.coalesce_group IS NULL, false) AS blocks
+               w.message_id AS tie, w.message_id, w.processed_at IS NULL AS open, outbox_place(w) AS in_claims,
+               is_timer(w) AS is_timer,
+               coalesce(outbox_row_blocks(w) AND w.processed_at IS NULL AND w.coalesce_group IS NULL, false) AS blocks
         FROM outbox_rows AS w
         WHERE w.stream_id = ANY ($streams)
           AND (NOT $only_indexed OR w.processed_at IS NULL AND w.published_at IS NULL)

@@ -1,34 +1,34 @@
 -- Describes the first $places rows that a claim would look at: how many are blocked, in which streams, and the first few
 -- that could run but have waited too long. There is no row if none is blocked.
 WITH seen AS MATERIALIZED (
-    SELECT r.*, row_number() OVER (ORDER BY r.urgency, r.place) AS rank
+    SELECT r.*, row_number() OVER (ORDER BY r.urgency, r.arrival) AS rank
     FROM (
-        SELECT r.id, r.stream_id, r.perspective_name, r.place, r.urgency,
+        SELECT r.id, r.stream_id, r.line, r.place, r.urgency, r.arrival,
                greatest(r.created_at, r.scheduled_for) AS due_since
         FROM {table} AS r
         WHERE r.wants_place
-        ORDER BY r.index_prefix, r.urgency, r.place
+        ORDER BY r.index_prefix, r.urgency, r.arrival
         LIMIT $places
     ) AS r
     -- Below the limit, this wouldn't keep a parallel plan from starting its workers.
-    WHERE EXISTS (SELECT FROM {table} AS b WHERE b.scheduled_for > now())
+    WHERE EXISTS (SELECT FROM {table} AS b WHERE b.scheduled_for > now() AND NOT b.lets_pass)
 ), head AS MATERIALIZED (
     -- With the statistics of a drained queue, a lookup for each lane would read all scheduled rows each time.
-    SELECT DISTINCT ON (b.stream_id, b.perspective_name) b.stream_id, b.perspective_name, b.place, has_long_wait(b) AS is_lasting
+    SELECT DISTINCT ON (b.stream_id, b.line) b.stream_id, b.line, b.place, has_long_wait(b) AS is_lasting
     FROM {table} AS b
-    WHERE b.stream_id = ANY (ARRAY(SELECT DISTINCT s.stream_id FROM seen AS s)) AND b.scheduled_for > now()
-    ORDER BY b.stream_id, b.perspective_name, b.place
+    WHERE b.stream_id = ANY (ARRAY(SELECT DISTINCT s.stream_id FROM seen AS s)) AND b.scheduled_for > now() AND NOT b.lets_pass
+    ORDER BY b.stream_id, b.line, b.place
 ), blocked AS MATERIALIZED (
     -- Each row learns of its head through a window, because a join might compare all rows with all heads.
     SELECT m.rank, m.stream_id, m.is_lasting
     FROM (
         SELECT m.rank, m.stream_id, bool_or(m.is_lasting) OVER (
-                   PARTITION BY m.stream_id, m.perspective_name ORDER BY m.place, m.rank NULLS LAST
+                   PARTITION BY m.stream_id, m.line ORDER BY m.place, m.rank NULLS LAST
                ) AS is_lasting
         FROM (
-            SELECT s.rank, s.stream_id, s.perspective_name, s.place, NULL::boolean AS is_lasting FROM seen AS s
+            SELECT s.rank, s.stream_id, s.line, s.place, NULL::boolean AS is_lasting FROM seen AS s
             UNION ALL
-            SELECT NULL, h.stream_id, h.perspective_name, h.place, h.is_lasting FROM head AS h
+            SELECT NULL, h.stream_id, h.line, h.place, h.is_lasting FROM head AS h
         ) AS m
     ) AS m
     WHERE m.rank IS NOT NULL AND m.is_lasting IS NOT NULL

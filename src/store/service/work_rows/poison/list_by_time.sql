@@ -1,9 +1,9 @@
 -- Lists the poison candidates of one work table, newest or oldest first. Long texts are truncated only for the rows
 -- returned.
 SELECT row.source_table, row.tries, row.message_id, row.stream_id, row.message_type, row.destination,
-       row.handler_name, row.perspective_name, row.event_id, row.status, row.attempts, row.failures,
-       error_start(row.error) AS error, row.failure_reason, row.instance_id, row.lease_expiry, row.scheduled_for,
-       row.created_at, row.processed_at, row.partition_number, row.coalesce_group,
+       row.handler_name, row.perspective_name, row.event_id, own_status(row) AS status, row.attempts, row.failures,
+       error_start(row.error) AS error, row.failure_reason, row.instance_id, row.lease_expiry,
+       own_time(row.scheduled_for) AS scheduled_for, row.created_at, row.processed_at, row.partition_number, row.coalesce_group,
        schedule_metadata(row.metadata) AS schedule, row.state_missing
 FROM (
     SELECT p.*

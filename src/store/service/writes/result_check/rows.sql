@@ -27,7 +27,7 @@ CROSS JOIN LATERAL (
     FROM jsonb_each(to_jsonb(jsonb_populate_record(NULL::{table}, left_as.image))) AS expected
     JOIN jsonb_each(to_jsonb(w)) AS now ON now.key = expected.key
     -- The table of a split inbox lacks these columns.
-    CROSS JOIN jsonb_to_record(to_jsonb(w)) AS state (scheduled_for timestamptz, instance_id uuid, lease_expiry timestamptz)
+    CROSS JOIN jsonb_to_record(to_jsonb(w)) AS state (status int, scheduled_for timestamptz, instance_id uuid, lease_expiry timestamptz)
     WHERE jsonb_populate_record(w, left_as.image) *<> w
       AND left_as.image ? expected.key AND now.value IS DISTINCT FROM expected.value
       AND NOT (item.given IS NULL AND is_incidental_change(state, expected.key, left_as.image))

@@ -7,7 +7,8 @@ WITH locked AS MATERIALIZED (
 )
 UPDATE {table} AS w
 SET scheduled_for = coalesce(locked.until, CASE WHEN has_failed(w) THEN now() END), instance_id = NULL,
-    lease_expiry = CASE WHEN locked.until IS NOT NULL THEN aside_mark() END
+    lease_expiry = CASE WHEN locked.until IS NOT NULL THEN aside_mark() END,
+    status = CASE WHEN locked.until IS NOT NULL THEN holding_status(w, $lends_bit) ELSE own_status(w) END
 FROM locked
 -- Without the redundant array, the planner reads the whole table if it looks empty.
 WHERE w.{key} = ANY ($ids) AND w.{key} = locked.id

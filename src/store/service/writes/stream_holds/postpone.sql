@@ -2,7 +2,7 @@
 -- then, even those that the change has postponed itself.
 WITH postponed AS (
     UPDATE {table} AS w
-    SET scheduled_for = greatest(w.scheduled_for, pause.until),
+    SET scheduled_for = greatest(w.scheduled_for, pause.until), status = holding_status(w, $lends_bit),
         instance_id = CASE
             WHEN NOT $with_lease THEN w.instance_id
             WHEN has_aside_mark(w) THEN aside_hold_instance()
@@ -15,7 +15,7 @@ WITH postponed AS (
     RETURNING w.{key} AS id, pause.until
 )
 -- This reads the rows as they were before the update. IS TRUE makes the test a hash, where a join might compare all pairs.
-SELECT w.{key} AS id, w.scheduled_for, w.instance_id, w.lease_expiry, w.stream_id,
+SELECT w.{key} AS id, w.scheduled_for, w.instance_id, w.lease_expiry, w.status, w.stream_id,
        (SELECT p.until FROM postponed AS p LIMIT 1) AS until
 FROM {table} AS w
 WHERE w.{key} = ANY ($keys) AND w.{key} IN (SELECT p.id FROM postponed AS p) IS TRUE

@@ -8,9 +8,10 @@ use uuid::Uuid;
 
 use super::insert_row;
 use crate::base::instant::Instant;
-use crate::domain::release::HoldRule;
+use crate::domain::release::Rules;
 use crate::domain::release::trial::TrialVerdict;
 use crate::domain::status::MessageStatus;
+use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::instant::to_image_value;
 use crate::store::postgres::query::Query;
@@ -41,6 +42,7 @@ enum Head {
     Leased,
     BackingOff,
     Parked,
+    Scheduled,
 }
 
 pub(super) async fn try_send_order(tx: &mut ReadTx<'_>) -> Result<TrialVerdict> {
@@ -75,18 +77,22 @@ pub(super) async fn try_stream_hold(tx: &mut ReadTx<'_>) -> Result<TrialVerdict>
     }
     let retry_holds = holds_follower(tx, query, Head::BackingOff).await?;
     let park_holds = holds_follower(tx, query, Head::Parked).await?;
+    let timer_holds = holds_follower(tx, query, Head::Scheduled).await?;
 
-    let expected = tx.capabilities().release.rules.holds_stream;
+    let only_failures_hold = tx.rules().only_failures_hold();
     let disproved = |problem: &str| TrialVerdict::Disproved(problem.to_owned());
-    Ok(match (expected, retry_holds, park_holds) {
-        (HoldRule::AnyFutureTime, true, true) | (HoldRule::FailedAndFinite, true, false) => {
-            TrialVerdict::Confirmed
+    Ok(match (retry_holds, park_holds, timer_holds) {
+        // The older releases apply the rule only in their claims, which take real rows.
+        (false, false, false) if !only_failures_hold => TrialVerdict::NotTried,
+        (false, ..) => disproved("a message that waits for a retry didn't hold its stream"),
+        (_, false, _) => disproved("a parked message didn't hold its stream"),
+        (.., true) if only_failures_hold => {
+            disproved("a scheduled message unexpectedly held its stream")
         }
-        // These releases apply the rule only in their claims, which take real rows.
-        (HoldRule::AnyFutureTime, false, false) | (HoldRule::Unknown, ..) => TrialVerdict::NotTried,
-        (_, false, _) => disproved("a message that waits for a retry didn't hold its stream"),
-        (_, true, false) => disproved("a parked message didn't hold its stream"),
-        (_, true, true) => disproved("a parked message unexpectedly held its stream"),
+        (.., false) if !only_failures_hold => {
+            disproved("a scheduled message didn't hold its stream")
+        }
+        _ => TrialVerdict::Confirmed,
     })
 }
 
@@ -116,13 +122,13 @@ impl TwoMessages {
         };
 
         for (id, state) in [(messages.first, head), (second, Head::Leased)] {
-            let values = messages.row(id, state, tx.now());
+            let values = messages.row(id, state, tx.now(), tx.rules());
             insert_row(tx, "wh_outbox", id, &values).await?;
         }
         Ok(messages)
     }
 
-    fn row(&self, id: Uuid, state: Head, now: Instant) -> Value {
+    fn row(&self, id: Uuid, state: Head, now: Instant, rules: Rules) -> Value {
         let later = to_image_value(now.saturating_add(HOUR));
         let mut row = json!({
             "message_id": id,
@@ -142,7 +148,13 @@ impl TwoMessages {
                 row["status"] = json!(MessageStatus::FAILED.bits());
                 row["scheduled_for"] = later;
             }
-            Head::Parked => row["scheduled_for"] = json!("infinity"),
+            Head::Parked => {
+                if rules.parks_with_failed_bit(WorkTable::Outbox, Instant::Infinity) {
+                    row["status"] = json!(MessageStatus::FAILED.bits());
+                }
+                row["scheduled_for"] = to_image_value(rules.stored_time(Instant::Infinity));
+            }
+            Head::Scheduled => row["scheduled_for"] = later,
         }
         row
     }
