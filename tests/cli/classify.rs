@@ -107,7 +107,7 @@ fn assert_work_row_verdict(db: &TestDatabase, id: &str, verdict: &str, rule: &st
     assert_eq!(preview["summary"]["matched"], 1, "{verdict}");
 }
 
-#[suite::test(each_era)]
+#[suite::test(full, each_era)]
 async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let mut expected = Vec::new();

@@ -420,7 +420,7 @@ fn a_connection_string_given_as_the_schema_is_not_repeated() {
     }
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_bloated_queue_is_reported_only_if_something_holds_back_its_cleanup() {
     // The transactions of other tests would count too.
     let db = TestDatabase::on_private_server(Era::StandAlone).await;

@@ -459,7 +459,7 @@ async fn a_search_that_may_finish_finds_text_anywhere_in_a_large_table(db: TestD
     assert_eq!(counts.sum::<u64>(), 4, "{rows:?}");
 }
 
-#[suite::test(era(V0_2603))]
+#[suite::test(full, era(V0_2603))]
 async fn payloads_are_searched_before_the_hops_use_up_the_time(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_newer_rows(&db, 3000).await;

@@ -37,9 +37,16 @@ fn a_rule_for_any_era_runs_on_one_before_the_full_tier_and_each_era_gets_a_share
         let (in_full, earlier): (Vec<&str>, Vec<&str>) = tests
             .iter()
             .partition(|test| test.ends_with("_only_in_full"));
-        if !in_full.is_empty() {
-            assert!(earlier.len() <= 1, "{function}: {earlier:?}");
-            chosen.extend(earlier);
+        if in_full.is_empty() {
+            continue;
+        }
+
+        // `each_era` also keeps the recent releases.
+        let is_recent = |test: &str| ["era_0_4521", "era_0_8901"].contains(&test);
+        let older = earlier.iter().filter(|test| !is_recent(test));
+        assert!(older.count() <= 1, "{function}: {earlier:?}");
+        if let [only] = earlier[..] {
+            chosen.push(only);
         }
     }
 

@@ -103,7 +103,7 @@ fn every_command_that_does_something_has_an_example() {
     );
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn a_short_page_fits_a_screen_and_the_full_one_has_every_flag() {
     let root = Cli::full_command();
     let mut program = with_pages(Cli::full_command(), |_| true);

@@ -701,7 +701,7 @@ async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) 
     );
 }
 
-#[suite::test(era(V0_1024))]
+#[suite::test(full, era(V0_1024))]
 async fn a_report_says_when_it_leaves_messages_of_the_operation_out(db: TestDatabase) {
     const PROMOTE: &str = "promote --report --generation g --reason test --yes";
 

@@ -268,7 +268,7 @@ async fn a_failed_step_ends_the_runbook_with_its_exit_code(db: TestDatabase) {
 /// The example of `whizbang help runbook`.
 const EXAMPLE: &str = include_str!("../../docs/jobs/transient.toml");
 
-#[suite::test(any_era(V0_1024, StandAlone))]
+#[suite::test(full, any_era(V0_1024, StandAlone))]
 async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: TestDatabase) {
     let help = Whizbang::without_database()
         .args(["help", "runbook"])
@@ -516,7 +516,7 @@ async fn a_runbook_that_was_killed_shows_its_changes_and_is_ended_with_its_steps
     }
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_runbook_that_is_stopped_waits_for_a_refund() {
     let (db, id) = repair::database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();

@@ -12,6 +12,9 @@ use syn::{Error, ItemFn, Result};
 /// The eras of a test that lists none.
 const COMMON_ERAS: [&str; 4] = ["V0_1024", "V0_2603", "V0_4521", "StandAlone"];
 
+/// The releases that most services run.
+const RECENT_ERAS: [&str; 2] = ["V0_4521", "V0_8901"];
+
 /// Declares a test, which may be `async`.
 ///
 /// | Tier | Runs in |
@@ -26,7 +29,7 @@ const COMMON_ERAS: [&str; 4] = ["V0_1024", "V0_2603", "V0_4521", "StandAlone"];
 /// | Eras | The other eras |
 /// |---|---|
 /// | `any_era`, `any_era(V0_1024, V0_2603)` | Are in the full tier, because the rule doesn't depend on the era |
-/// | `each_era`, `each_era(V0_1024, V0_2603)` | Are in the standard tier, unless the whole test is `full` |
+/// | `each_era`, `each_era(V0_1024, V0_2603)` | Are in the next tier, but a standard test keeps the recent releases in its own |
 /// | `era(StandAlone)` | There are none |
 #[proc_macro_attribute]
 pub fn test(
@@ -109,8 +112,10 @@ impl Arguments {
         self.eras.iter().enumerate().map(move |(index, era)| {
             if index == checksum % self.eras.len() {
                 (era, self.tier())
-            } else {
+            } else if self.tier() == Tier::Quick || RECENT_ERAS.iter().any(|name| era == name) {
                 (era, self.tier().max(self.other_eras_from))
+            } else {
+                (era, Tier::Full)
             }
         })
     }

@@ -36,7 +36,7 @@ fn order(number: usize) -> Value {
     json!({"p": {"OrderNumber": format!("SO-{number}"), "Channel": "web"}, "h": []})
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn a_wrong_replay_is_traced_to_its_orders(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -103,7 +103,7 @@ async fn a_wrong_replay_is_traced_to_its_orders(db: TestDatabase) {
     assert_eq!(list_affected(&db, &replay, columns), before);
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn a_purge_does_not_change_what_happened(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [sent, failed] = [(); 2].map(|()| Uuid::now_v7());

@@ -312,7 +312,7 @@ fn assert_dry_run_predicts(
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
     // The snapshot lists the privileges that the stand-alone schema's functions need.
     if real_schema::skip_stand_alone_test() {

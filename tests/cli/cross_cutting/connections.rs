@@ -117,7 +117,7 @@ fn backquoted_parts(text: &str) -> Vec<&str> {
     text.split('`').skip(1).step_by(2).collect()
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
     let mut screens = Screens::new();
     let server = PrivateServer::start(tempfile::tempdir().unwrap());
@@ -227,7 +227,7 @@ fn npgsqls_verify_ca_accepts_any_name_but_only_from_its_own_authority() {
     .expect_status(8);
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn the_first_suitable_server_is_used() {
     let mut screens = Screens::new();
     let mut primary = PrivateServer::start(tempfile::tempdir().unwrap());

@@ -121,7 +121,7 @@ async fn an_unmatched_exclusion_is_reported_and_selects_nothing_by_itself() {
     screens.add(&with_all.expect_status(0));
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn an_exclusion_that_narrowly_misses_changes_nothing() {
     let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(letter(PAYMENT, "nordwind")).await;

@@ -440,7 +440,7 @@ async fn a_change_whose_commit_is_lost_asks_the_server_for_its_outcome(db: TestD
     assert_eq!(parked, "infinity");
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn a_pooler_in_transaction_mode_serves_reads_and_changes(db: TestDatabase) {
     let pooler = Pooler::new(&db);
     let ids = [

@@ -113,7 +113,7 @@ fn assert_was_shown(screen: &Output, step: &str, preview: &Value) {
     }
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn on_the_demo() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -122,7 +122,7 @@ fn on_the_demo() {
     assert!(change_count >= 10, "{change_count}");
 }
 
-#[suite::test(era(V0_962))]
+#[suite::test(full, era(V0_962))]
 async fn on_two_services_that_share_their_dead_letters(db: TestDatabase) {
     add_billing_service(&db).await;
     db.insert(Row::live_instance()).await;

@@ -396,7 +396,7 @@ fn check_command(db: &TestDatabase, command: &str, arguments: &[&str]) -> Vec<St
 }
 
 // This test is slow, so it lists only two eras.
-#[suite::test(any_era(V0_1024, StandAlone))]
+#[suite::test(full, any_era(V0_1024, StandAlone))]
 async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDatabase) {
     let dir = tempfile::tempdir().unwrap();
     let mut placeholders = add_work_rows(&db).await;

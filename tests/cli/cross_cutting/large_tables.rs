@@ -49,7 +49,7 @@ fn run(db: &TestDatabase, line: &str) -> Output {
         .run()
 }
 
-#[suite::test(each_era)]
+#[suite::test(full, each_era)]
 async fn a_report_says_once_what_it_left_out(db: TestDatabase) {
     insert_stuck_work(&db).await;
 

@@ -103,7 +103,7 @@ async fn a_session_that_only_waits_for_the_chain_is_not_named(db: TestDatabase) 
     waiting.await.unwrap().unwrap();
 }
 
-#[suite::test(era(V0_1024))]
+#[suite::test(full, era(V0_1024))]
 async fn only_the_holder_of_this_operations_lock_is_named(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let planned = Whizbang::new(&db)

@@ -240,7 +240,7 @@ fn assert_commands_work(db: &TestDatabase, commands: &[String], ids: &Ids, state
     }
 }
 
-#[suite::test(any_era(V0_1024, StandAlone))]
+#[suite::test(full, any_era(V0_1024, StandAlone))]
 async fn every_read_command_works_between_two_eras(db: TestDatabase) {
     let ids = insert_sample_rows(&db).await;
     let commands = read_commands();

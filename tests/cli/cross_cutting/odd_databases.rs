@@ -215,7 +215,7 @@ async fn an_answer_survives_the_idle_session_timeout() {
     assert_eq!(fetch_rows(&db, "dlq list --status on-hold").len(), 1);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn loops_outlast_a_restart_of_the_server() {
     let db = TestDatabase::on_private_server(Era::StandAlone).await;
     let config =

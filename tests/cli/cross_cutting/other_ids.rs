@@ -101,7 +101,7 @@ async fn an_operation_or_schedule_id_is_recognized_where_a_stream_is_expected(db
     }
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();

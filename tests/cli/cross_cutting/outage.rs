@@ -125,7 +125,7 @@ async fn a_replay_reads_only_its_streams_of_an_outbox_that_looks_empty(db: TestD
     assert_scans_no_queue(&db, "wh_outbox", &format!("replay {id} --dry-run")).await;
 }
 
-#[suite::test(era(V0_4521))]
+#[suite::test(full, era(V0_4521))]
 async fn a_warning_that_times_out_fails_only_a_change(db: TestDatabase) {
     outage::fill(&db, "hot");
     // Only the check of the claim window counts distinct ids.

@@ -55,7 +55,7 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
     assert_eq!(rest.lines().count(), 2000);
 }
 
-#[suite::test(era(V0_1024))]
+#[suite::test(full, era(V0_1024))]
 async fn a_closed_pipe_does_not_change_the_exit_code_of_a_list(db: TestDatabase) {
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, status, attempts,

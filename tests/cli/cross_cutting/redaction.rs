@@ -181,7 +181,7 @@ fn redacting(db: &TestDatabase, line: &str) -> Whizbang {
         .args(line.split(' '))
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_profile_can_redact_everything_that_it_prints() {
     const INVISIBLE: char = '\u{e0041}';
 

@@ -56,7 +56,7 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(args).args(flags).run()
 }
 
-#[suite::test(each_era(V0_1024, V0_2603, StandAlone))]
+#[suite::test(full, each_era(V0_1024, V0_2603, StandAlone))]
 async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     for table in WorkTable::ALL {

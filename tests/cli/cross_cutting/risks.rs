@@ -67,7 +67,7 @@ fn change(db: &TestDatabase, line: &str) -> Whizbang {
         .args(["--reason", "r"])
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn each_verb_shows_the_same_risks_for_1_3_and_600_items() {
     use Risk::*;
 

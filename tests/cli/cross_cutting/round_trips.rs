@@ -35,7 +35,7 @@ fn measure_change(db: &TestDatabase, args: &[&str]) -> (usize, String) {
     )
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_single_change_takes_few_round_trips() {
     let db = TestDatabase::new(Era::StandAlone).await;
     db.insert(Row::live_instance()).await;

@@ -177,7 +177,7 @@ async fn csv_ndjson_and_ids_are_complete(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn payload_columns_are_printed_in_parts_and_each_view_is_recorded(db: TestDatabase) {
     const COUNT: usize = 8_100;
     insert_many(&db, COUNT).await;
@@ -209,7 +209,7 @@ async fn payload_columns_are_printed_in_parts_and_each_view_is_recorded(db: Test
     cut.assert_stderr_contains("--after");
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn a_slow_reader_holds_no_snapshot_and_misses_no_row_that_stays(db: TestDatabase) {
     insert_many(&db, 20_000).await;
     let dir = tempfile::tempdir().unwrap();
@@ -252,7 +252,7 @@ async fn a_slow_reader_holds_no_snapshot_and_misses_no_row_that_stays(db: TestDa
     running.wait().expect_status(0);
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn a_change_by_ids_lists_its_items_however_many_there_are(db: TestDatabase) {
     insert_many(&db, 501).await;
     let unknown = Uuid::now_v7();

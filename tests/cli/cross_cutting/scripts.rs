@@ -51,7 +51,7 @@ fn commands_with_fail_if_found(command: &Command) -> BTreeSet<String> {
     paths
 }
 
-#[suite::test(era(V0_4521))]
+#[suite::test(full, era(V0_4521))]
 async fn fail_if_found_works_in_every_form_of_every_command(db: TestDatabase) {
     let run = |line: &str| whizbang(&db, line).config(CONFIG).run();
     let stream = Uuid::now_v7();

@@ -47,7 +47,7 @@ async fn last_operation(db: &TestDatabase) -> String {
         .await
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_read_ends_and_leaves_no_snapshot() {
     let db = database_with_dead_letters(1).await;
     let proxy = Proxy::new(&db);
@@ -128,7 +128,7 @@ async fn a_change_whose_reservation_is_interrupted_can_be_resumed() {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 2);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_commit_that_never_arrived_is_not_called_committing() {
     let db = database_with_dead_letters(1).await;
     let proxy = Proxy::new(&db);
@@ -140,7 +140,7 @@ async fn a_commit_that_never_arrived_is_not_called_committing() {
     assert_eq!(count_held(&db).await, 0);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_commit_that_waits_for_a_standby_is_reported_and_never_cancelled() {
     let db = TestDatabase::on_private_server(Era::V0_4521).await;
     let letters = [
@@ -205,7 +205,7 @@ async fn a_finished_change_says_what_it_did_without_its_items() {
     Screens::new().add(&output);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_runbook_records_its_end_over_a_new_connection() {
     let db = database_with_dead_letters(1).await;
     let folder = tempfile::tempdir().unwrap();
@@ -263,7 +263,7 @@ async fn a_repair_ends_and_its_command_runs_once() {
     assert_eq!(logged_keys(folder.path()).len(), 1);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_repair_whose_commit_is_lost_names_its_saga() {
     let (db, id) = database_with_checkout("PAID").await;
     let proxy = Proxy::new(&db);
@@ -278,7 +278,7 @@ async fn a_repair_whose_commit_is_lost_names_its_saga() {
     output.assert_stderr_contains(&format!("operation resume {}", last_operation(&db).await));
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn watch_goes_on_at_its_pace_over_a_new_connection() {
     let db = TestDatabase::new(Era::V0_4521).await;
 

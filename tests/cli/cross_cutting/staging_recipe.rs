@@ -3,7 +3,7 @@
 use crate::demo::Demo;
 
 /// Runs the commands of docs/tasks/try-a-fix.md as they are written, between two demos.
-#[suite::test]
+#[suite::test(full)]
 fn dead_letters_can_be_tried_on_staging() {
     let production = Demo::new();
     let staging = Demo::new();

@@ -95,7 +95,7 @@ async fn lines_with_suggestions(db: &TestDatabase, twice: Uuid) -> Vec<Vec<Strin
     lines
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
     let twice = Uuid::now_v7();
     let lines = lines_with_suggestions(&db, twice).await;

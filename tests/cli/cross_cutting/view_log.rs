@@ -54,7 +54,7 @@ async fn insert_dead_letter(db: &TestDatabase) -> (String, String) {
     (message.to_string(), letter.to_string())
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
     let mut screens = Screens::new();
     let (message, letter) = insert_dead_letter(&db).await;

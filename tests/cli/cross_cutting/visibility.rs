@@ -143,7 +143,7 @@ async fn hidden_rows_close_no_findings() {
     );
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_standby_of_unknown_lag_is_never_ok() {
     let db = TestDatabase::on_private_server(Era::StandAlone).await;
     db.insert(Row::gone_instance()).await;

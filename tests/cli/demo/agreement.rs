@@ -35,7 +35,7 @@ fn numbers(text: &str, pattern: &str) -> Vec<u64> {
         .collect()
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn the_screens_repeat_the_numbers_of_the_overview() {
     let demo = start();
     let screen = |line: &str| text_of(&run(&demo, line));
@@ -100,7 +100,7 @@ fn the_screens_repeat_the_numbers_of_the_overview() {
     );
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn the_list_of_findings_counts_those_about_deadlines_separately() {
     let demo = start();
     run(&demo, "reconcile checkout");
@@ -114,7 +114,7 @@ fn the_list_of_findings_counts_those_about_deadlines_separately() {
     assert_eq!(numbers(&check, "# open findings"), [without_overdue]);
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn check_says_that_reconcile_has_checked_only_some_invariants() {
     let demo = start();
     run(&demo, "reconcile checkout");
@@ -126,7 +126,7 @@ fn check_says_that_reconcile_has_checked_only_some_invariants() {
     assert!(check.contains(", invariants were last checked"), "{check}");
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn the_list_of_findings_leads_to_a_critical_one_that_the_overview_counts() {
     let demo = start();
     run(&demo, "reconcile checkout");
@@ -146,7 +146,7 @@ fn the_list_of_findings_leads_to_a_critical_one_that_the_overview_counts() {
     assert!(by_hand.contains(&finding["invariant"]), "{finding}");
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn check_links_to_the_stuck_sagas_that_it_counts() {
     let demo = start();
 
@@ -158,7 +158,7 @@ fn check_links_to_the_stuck_sagas_that_it_counts() {
     assert_eq!(numbers(&check, pattern), numbers(&list, pattern));
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn a_message_that_a_repair_holds_has_not_failed_again() {
     let demo = start();
     let replay = "replay --type CapturePayment --error-contains ServiceBusy --allow-unknown-order \
@@ -181,7 +181,7 @@ fn a_message_that_a_repair_holds_has_not_failed_again() {
     assert!(!outcomes.contains("failed again"), "{outcomes}");
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn a_compensation_says_what_it_cancels_and_what_must_not_run_afterwards() {
     let demo = start();
     let hold = "dlq hold --cause transient --status undecided --max-items 999 --reason r --yes";
@@ -222,7 +222,7 @@ fn a_compensation_says_what_it_cancels_and_what_must_not_run_afterwards() {
     assert!(text_of(&run(&demo, &replay)).contains("could repeat a refund"));
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn a_finding_whose_message_was_changed_suggests_another_check() {
     let demo = start();
     run(&demo, "invariant check").expect_status(1);
@@ -243,7 +243,7 @@ fn a_finding_whose_message_was_changed_suggests_another_check() {
     );
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_missing_grant_is_one_problem_and_hides_nothing_silently() {
     let demo = start();
     let roles = "CREATE ROLE nobody LOGIN; CREATE ROLE reader LOGIN;
@@ -294,7 +294,7 @@ async fn a_missing_grant_is_one_problem_and_hides_nothing_silently() {
     run_as("reader", &format!("dlq show {replaced}")).expect_status(0);
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn the_screens_respect_what_was_decided_before() {
     const UNATTENDED: &str = "--max-items 400 --yes --reason test";
 

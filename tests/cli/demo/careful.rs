@@ -19,7 +19,7 @@ fn on_terminal(demo: &Demo, line: &str) -> Output {
     terminal.finish().expect_status(0)
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn the_answer_stays_in_view_and_the_advice_is_the_same_everywhere() {
     let demo = start();
     for line in [
@@ -63,7 +63,7 @@ fn the_answer_stays_in_view_and_the_advice_is_the_same_everywhere() {
     );
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn a_dry_run_names_the_flags_that_replay_only_what_is_safe() {
     let demo = start();
     let piped = demo.run_on_profile(&["replay", "--group", "60eb09a6", "--dry-run"]);
@@ -77,7 +77,7 @@ fn a_dry_run_names_the_flags_that_replay_only_what_is_safe() {
     assert_eq!(replayed.json()["summary"]["done"], 160);
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn a_promoted_message_is_not_on_hold() {
     let demo = start();
     let list = |status| {
@@ -104,7 +104,7 @@ fn a_promoted_message_is_not_on_hold() {
     assert!(!screen.stdout.contains("on hold"), "{screen:?}");
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn a_hold_keeps_a_promoted_message_out_of_a_replay_by_filter() {
     let demo = start();
     let run = |line: &str| demo.run_on_profile(&Vec::from_iter(line.split(' ')));

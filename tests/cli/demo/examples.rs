@@ -32,7 +32,7 @@ fn examples_of(commands: &[&str]) -> Vec<Vec<String>> {
         .collect()
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn every_search_and_filter_matches_something() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -68,7 +68,7 @@ fn every_search_and_filter_matches_something() {
     report.assert_stdout_contains(" in unrecovered dead letters");
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn a_script_can_replay_the_first_dead_letters_of_the_list() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -84,7 +84,7 @@ fn a_script_can_replay_the_first_dead_letters_of_the_list() {
     outage.assert_stdout_contains("--allow-unknown-order");
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn a_command_without_a_database_names_the_running_demo() {
     let demo = Demo::new();
     // A port at which nothing listens, whatever runs on this machine.

@@ -53,7 +53,7 @@ const DETAILS: [(&str, &str); 11] = [
     ("a cursor", "SELECT count(*) FROM wh_perspective_cursors"),
 ];
 
-#[suite::test]
+#[suite::test(full)]
 async fn the_incident_is_realistic() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -119,7 +119,7 @@ async fn the_incident_is_realistic() {
     assert_eq!(query_count(db, other_sql).await, 0);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_double_charge_is_not_left_to_a_person_while_its_refund_waits() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -151,7 +151,7 @@ async fn fail_without_refund(demo: &Demo) -> String {
     saga
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn the_screens_lead_to_the_refund_of_a_failed_checkout() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -167,7 +167,7 @@ async fn the_screens_lead_to_the_refund_of_a_failed_checkout() {
     screen.assert_stdout_contains("refunds 11.50 EUR");
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_refund_by_hand_draws_a_warning_while_another_is_queued() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -190,7 +190,7 @@ async fn a_refund_by_hand_draws_a_warning_while_another_is_queued() {
     }
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_failed_refund_that_was_made_by_hand_draws_a_warning() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -207,7 +207,7 @@ async fn a_failed_refund_that_was_made_by_hand_draws_a_warning() {
     shown.assert_stdout_contains("would repeat the fix");
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn a_payload_field_finds_a_message_in_every_list() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -234,7 +234,7 @@ fn a_payload_field_finds_a_message_in_every_list() {
     }
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn the_instances_live_as_long_as_the_server_and_the_vanished_one_stays_gone() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -362,7 +362,7 @@ async fn claim_all(db: &mut PgConnection) -> Vec<Uuid> {
     claimed
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn four_streams_have_followers_that_cannot_be_claimed() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -466,7 +466,7 @@ const FAILURES: [(&str, &str); 9] = [
     ),
 ];
 
-#[suite::test]
+#[suite::test(full)]
 async fn checkouts_fail_in_every_way_and_most_succeed() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -546,7 +546,7 @@ async fn checkouts_fail_in_every_way_and_most_succeed() {
     );
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn every_list_fits_a_terminal_of_100_columns() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -588,7 +588,7 @@ fn every_list_fits_a_terminal_of_100_columns() {
     }
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn the_dead_letters_that_died_once_replay_without_a_flag() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -603,7 +603,7 @@ fn the_dead_letters_that_died_once_replay_without_a_flag() {
     demo.run_on_profile(&replay).expect_status(0);
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn a_campaign_has_passed_and_what_it_holds_can_be_released() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -633,7 +633,7 @@ fn a_campaign_has_passed_and_what_it_holds_can_be_released() {
     assert_eq!(latest()["held"], 0);
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn undoing_a_replay_leaves_the_same_dead_letters_replayable() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);

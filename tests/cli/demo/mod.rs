@@ -135,7 +135,7 @@ fn without_server_programs_it_says_what_to_install() {
     output.assert_stderr_contains("--into URL");
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn the_demo_runs_on_the_schema_of_a_release() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);

@@ -116,7 +116,7 @@ async fn a_load_that_fails_leaves_the_database_empty() {
     assert!(!db.scalar::<bool>(HAS_DEMO_SCHEMA).await);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn the_password_is_saved_privately_and_never_printed() {
     use std::os::unix::fs::PermissionsExt;
 
@@ -135,7 +135,7 @@ async fn the_password_is_saved_privately_and_never_printed() {
     assert_eq!(config.permissions().mode() & 0o777, 0o600);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn the_demo_stays_in_one_database_until_another_is_named() {
     let first = TestDatabase::empty().await;
     let second = TestDatabase::empty().await;
@@ -167,7 +167,7 @@ async fn a_missing_password_is_asked_for_where_the_demo_reads_it() {
     assert!(!refused.stderr.contains("PGPASSWORD"), "{refused:#?}");
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn the_demo_says_that_it_ignores_the_database_url() {
     let db = TestDatabase::empty().await;
     let demo = Demo::new();

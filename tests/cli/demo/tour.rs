@@ -80,7 +80,7 @@ fn every_step_of_the_tour_succeeds() {
     assert!(!promoted.expect_status(0).stdout.contains("9763fc6e"));
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -114,7 +114,7 @@ fn the_tour_ends_with_an_offer_to_open_the_triage_screen() {
     tour.finish().expect_status(0);
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn the_tour_waits_for_its_reader_on_a_terminal() {
     let demo = Demo::new();
     // Start the server first. If the tour started it, the server would keep the terminal open.
@@ -133,7 +133,7 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
     assert_eq!(steps_shown(&ended), [1, 2]);
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn ctrl_c_in_the_tour_leaves_an_intact_audit_log_and_a_running_server() {
     let demo = Demo::new();
     let program = demo.command(&["demo"]);
@@ -162,7 +162,7 @@ fn ctrl_c_in_the_tour_leaves_an_intact_audit_log_and_a_running_server() {
         .expect_status(0);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn ctrl_c_at_a_pause_says_that_the_tours_changes_remain() {
     let (demo, db) = (Demo::new(), TestDatabase::empty().await);
     let mut tour = tour_until(&demo, &db, 4);
@@ -178,7 +178,7 @@ async fn ctrl_c_at_a_pause_says_that_the_tours_changes_remain() {
     assert!(!ended.stdout.contains("nothing was changed"), "{ended:#?}");
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn the_tour_ends_at_the_first_step_that_fails() {
     let (demo, db) = (Demo::new(), TestDatabase::empty().await);
     let mut tour = tour_until(&demo, &db, 4);
@@ -191,7 +191,7 @@ async fn the_tour_ends_at_the_first_step_that_fails() {
     assert_eq!(steps_shown(&ended), [1, 2, 3, 4, 5]);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn the_tour_does_not_follow_the_demo_to_another_database() {
     let (demo, db) = (Demo::new(), TestDatabase::empty().await);
     let mut tour = tour_until(&demo, &db, 1);

@@ -173,7 +173,7 @@ fn answer_to(line: &str) -> Option<&'static str> {
     }
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn the_suggestions_end_the_incident() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -226,7 +226,7 @@ async fn the_suggestions_end_the_incident() {
     assert!(!screen.stdout.contains("whizbang undo"), "{screen:?}");
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn one_row_of_the_audit_log_stands_for_all_repairs_of_a_run() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);

@@ -4,7 +4,7 @@ use uuid::Uuid;
 
 use super::{Demo, query_count};
 
-#[suite::test]
+#[suite::test(full)]
 fn no_command_waits_for_a_worker_that_is_not_running() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -26,7 +26,7 @@ fn no_command_waits_for_a_worker_that_is_not_running() {
     canary.assert_stderr_contains("canary: no message failed");
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
     let demo = Demo::new();
     let refused = demo.run(&["demo", "work"]).expect_status(8);

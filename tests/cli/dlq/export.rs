@@ -165,7 +165,7 @@ async fn ids_of_dead_letters_and_of_messages_are_exported_alone(db: TestDatabase
 }
 
 // This test is slow, so it lists only two eras.
-#[suite::test(any_era(V0_1024, StandAlone))]
+#[suite::test(full, any_era(V0_1024, StandAlone))]
 async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(DeadLetter::outbox()).await;
@@ -297,7 +297,7 @@ async fn an_export_needs_one_service_and_a_lossless_format(db: TestDatabase) {
     export(&db, &["--schema", "orders_svc"]).expect_status(0);
 }
 
-#[suite::test(era(V0_2603))]
+#[suite::test(full, era(V0_2603))]
 async fn an_export_of_a_large_group_has_every_member(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     db.execute(

@@ -401,7 +401,7 @@ async fn people_see_a_real_error_and_are_warned_about_mixed_verdicts() {
     Screens::new().add(&Whizbang::new(&db).args(["dlq", "groups"]).run());
 }
 
-#[suite::test(era(V0_2603))]
+#[suite::test(full, era(V0_2603))]
 async fn errors_with_a_common_stack_are_grouped_as_if_they_were_read_whole(db: TestDatabase) {
     db.insert(DeadLetter::outbox().at("-3h")).await;
     db.execute(

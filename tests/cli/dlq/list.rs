@@ -360,7 +360,7 @@ async fn insert_odd_rows(db: &TestDatabase, id: Uuid) -> Vec<Uuid> {
 }
 
 // This test is slow, so it lists only two eras.
-#[suite::test(any_era(V0_1024, StandAlone))]
+#[suite::test(full, any_era(V0_1024, StandAlone))]
 async fn list_and_show_survive_odd_rows(db: TestDatabase) {
     let id = Uuid::now_v7();
     let letters = insert_odd_rows(&db, id).await;

@@ -164,7 +164,7 @@ async fn insert_work_row(db: &TestDatabase, table: &str, id: Uuid, seed: u64) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn any_work_row_is_promoted_and_replayed_or_refused(db: TestDatabase) {
     let tables = ["wh_outbox", "wh_inbox", "wh_perspective_events"];
     let mut replayed_tables = Vec::new();
@@ -195,7 +195,7 @@ async fn any_work_row_is_promoted_and_replayed_or_refused(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn any_dead_letter_is_replayed_or_refused(db: TestDatabase) {
     let sources = [
         "wh_outbox",

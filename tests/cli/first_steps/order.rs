@@ -40,7 +40,7 @@ async fn a_lone_command_is_refused_on_a_services_own_schema(db: TestDatabase) {
     assert_eq!(refusal_code(&db, message).unwrap(), "order-unknown");
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_stand_alone_schema_proves_the_order_until_an_instance_has_run() {
     let db = stand_alone_database().await;
     let message = insert_failing(&db, 1, 1).await;
@@ -84,7 +84,7 @@ async fn a_stand_alone_schema_proves_the_order_until_an_instance_has_run() {
     }
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn promoted_messages_with_random_ids_keep_their_order() {
     let db = stand_alone_database().await;
 

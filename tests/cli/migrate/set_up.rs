@@ -85,7 +85,7 @@ impl ManagedServer {
     }
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn the_documented_steps_need_no_superuser() {
     let server = ManagedServer::start();
     server

@@ -193,12 +193,12 @@ async fn check(db: &TestDatabase, histories: &[History], mut screens: Screens) {
     }
 }
 
-#[suite::test(each_era(V0_1024, StandAlone))]
+#[suite::test(full, each_era(V0_1024, StandAlone))]
 async fn all_readers_agree_after_a_replay(db: TestDatabase) {
     check(&db, REPLAYS, Screens::new()).await;
 }
 
-#[suite::test(each_era(V0_1024, StandAlone))]
+#[suite::test(full, each_era(V0_1024, StandAlone))]
 async fn all_readers_agree_after_other_changes(db: TestDatabase) {
     check(&db, OTHER_CHANGES, Screens::new()).await;
 }

@@ -47,7 +47,7 @@ fn run_suggestion(demo: &Demo, output: &Output, start: &str) -> Output {
     demo.run(&line.split(' ').skip(1).chain(["--yes"]).collect::<Vec<_>>())
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn each_count_equals_the_rows_of_its_command() {
     let demo = started_demo();
     let overview = &fetch_rows(&demo, "overview")[0];
@@ -91,7 +91,7 @@ fn each_count_equals_the_rows_of_its_command() {
     );
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn the_suggested_commands_change_something_and_held_work_stays_listed() {
     let demo = started_demo();
 
@@ -133,7 +133,7 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
     assert_eq!(checks("on_hold"), ["dead-letters", "stuck-sagas"]);
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn a_manual_repair_closes_the_findings_of_its_saga() {
     let demo = started_demo();
     run_suggestion(&demo, &run(&demo, "saga stuck"), "reconcile");
@@ -164,7 +164,7 @@ fn a_manual_repair_closes_the_findings_of_its_saga() {
     assert_eq!(open(), 0);
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn the_overview_and_a_preview_fit_a_small_terminal() {
     let demo = started_demo();
     for (line, max_lines) in [("overview", 23), ("replay --all --dry-run", 23)] {

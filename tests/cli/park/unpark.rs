@@ -103,7 +103,7 @@ async fn a_row_that_changed_since_our_park_does_not_count_as_parked(db: TestData
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
     let credited = |id: Uuid| {
         let lanes = Whizbang::new(&db)

@@ -20,7 +20,7 @@ pub(super) async fn pass_days(db: &TestDatabase, days: u32) {
     .await;
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn a_late_step_or_a_second_refund_is_a_critical_finding(db: TestDatabase) {
     let mut screens = Screens::new();
     let [shipped_late, refunded_twice, shipped_before, too_old] = insert_sagas(&db).await;

@@ -28,7 +28,7 @@ pub(super) fn silent_for(sagas: &[Uuid]) -> String {
     )
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn only_a_rule_of_the_team_or_a_person_makes_a_rejection_final(db: TestDatabase) {
     let mut screens = Screens::new();
     let [no_route, ruled, presumed, accepted] = insert_sagas(&db).await;
@@ -141,7 +141,7 @@ async fn insert_message(db: &TestDatabase, saga: Uuid, start: Start) -> Uuid {
     id
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn a_planned_refund_is_refused_once_someone_has_let_a_message_run(db: TestDatabase) {
     let sagas = insert_sagas::<{ CHANGES.len() }>(&db).await;
     db.execute(

@@ -214,7 +214,7 @@ async fn a_night_of_refunds_needs_no_all_clear(db: TestDatabase) {
     assert!(team.posts.is_empty());
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn two_failed_calls_in_a_row_leave_the_rest_for_the_next_run(db: TestDatabase) {
     let mut team = Team::new(&db);
     insert_sagas::<5>(&db).await;

@@ -101,7 +101,7 @@ async fn a_look_is_no_news_but_each_shipment_after_a_refund_is(db: TestDatabase)
     }
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn a_job_says_why_it_failed_and_what_is_left(db: TestDatabase) {
     let mut team = Team::new(&db);
     let sagas @ [silent, _, _, _] = insert_sagas(&db).await;
@@ -169,7 +169,7 @@ async fn an_expired_approval_is_reported_only_if_its_plan_can_still_run(db: Test
 const ONE_REPAIR: &str = "name = 'repair'\nallow = [3]\n\
                           run = ['reconcile', 'checkout', '--apply', '--max-repairs', '1']";
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn a_customer_who_has_to_wait_is_news_but_a_cart_is_not(db: TestDatabase) {
     let mut team = Team::new(&db);
     insert_sagas::<2>(&db).await;

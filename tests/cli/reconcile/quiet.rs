@@ -97,7 +97,7 @@ pub(super) async fn run_job(db: &TestDatabase, config: &str) -> Vec<Uuid> {
         .await
 }
 
-#[suite::test(each_era)]
+#[suite::test(full, each_era)]
 async fn an_unfinished_message_protects_its_saga(db: TestDatabase) {
     let [
         lost,
@@ -160,7 +160,7 @@ async fn an_unfinished_message_protects_its_saga(db: TestDatabase) {
     run(&["check", "stuck-sagas"]).assert_stdout_contains("6 sagas are stuck");
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn a_published_message_protects_its_saga_for_the_quiet_period(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let mut publish = async || {
@@ -196,7 +196,7 @@ async fn a_published_message_protects_its_saga_for_the_quiet_period(db: TestData
     assert_eq!(run_job(&db, &config).await.len(), 5);
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn a_message_counts_in_whichever_way_it_names_the_saga(db: TestDatabase) {
     let [with_row, with_letter, in_own_stream, lost] = insert_sagas(&db).await;
     db.insert(undecided(in_own_stream)).await;

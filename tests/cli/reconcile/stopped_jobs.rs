@@ -52,7 +52,7 @@ async fn a_job_that_is_stopped_during_a_refund_posts_it(db: TestDatabase) {
     assert!(posted_notes(&webhook).contains("Requested refunds of up to"));
 }
 
-#[suite::test(era(V0_4521))]
+#[suite::test(full, era(V0_4521))]
 async fn a_job_that_times_out_between_two_refunds_posts_the_first(db: TestDatabase) {
     let [_, second] = insert_sagas(&db).await;
     let webhook = Webhook::start();

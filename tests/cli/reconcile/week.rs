@@ -130,7 +130,7 @@ impl Shop {
     }
 }
 
-#[suite::test(era(V0_4521))]
+#[suite::test(full, era(V0_4521))]
 async fn a_week_of_nights_refunds_each_lost_order_once_and_no_other(db: TestDatabase) {
     use Night::{Calm, Deploy, Kill, LongOutage, ShortOutage};
 

@@ -239,7 +239,7 @@ async fn the_applications_time_survives_an_undo_and_an_edit(db: TestDatabase) {
     assert_eq!(fetch_schedule(&db, copy).await, schedule);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     for table in
         WorkTable::replayed_by_whizbang(db.era()).filter(|&table| table != WorkTable::Perspective)
@@ -478,7 +478,7 @@ async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: Tes
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_text_of_a_body_never_changes(db: TestDatabase) {
     let forty = "1234567890123456789012345678901234567890.1234567890";
     let bodies = [

@@ -136,7 +136,7 @@ async fn a_colleague_cannot_cancel_a_plan_that_is_not_being_applied() {
     assert_eq!(team.state_of(&plan).await, "planned");
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn an_operation_is_cancelled_without_a_runner_and_nobody_takes_it_over() {
     for signal in [Signal::SIGTERM, Signal::SIGKILL] {
         let team = Team::new().await;

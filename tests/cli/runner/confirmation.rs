@@ -103,7 +103,7 @@ async fn a_row_that_arrives_in_another_table_during_the_prompt_stays_unchanged()
     assert_eq!(team.db.scalar::<i64>(&parked("wh_inbox")).await, 0);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_hold_during_the_prompt_is_not_overridden() {
     for selection in ["IDS", "--all", "--all --chunk 1"] {
         let team = Team::new().await;

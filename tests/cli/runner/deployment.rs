@@ -91,7 +91,7 @@ async fn the_example_manifest_starts_a_production_runner() {
     );
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_runner_survives_a_change_of_its_password() {
     let team = Team::new().await;
     let letters = team.insert_dead_letters(2).await;

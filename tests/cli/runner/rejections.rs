@@ -54,7 +54,7 @@ pub(super) fn run_job(team: &Team) -> Output {
     change(team, &["reconcile", "checkout", "--apply", "-o", "json"]).expect_status(0)
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_rejection_holds_until_the_saga_changes() {
     let (team, _) = team_after_rejection().await;
 
@@ -104,7 +104,7 @@ async fn an_attempt_without_an_effect_overrules_nothing() {
     assert_eq!(team.count_rows("refunds").await, 0);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_rejection_stops_a_plan_that_was_approved_before() {
     let (team, id) = team_after_rejection().await;
     let plan = async |verb| {

@@ -27,7 +27,7 @@ fn apply(team: &Team, operation: &str) -> Output {
     team.request(&["operation", "apply", operation])
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn an_approved_compensation_is_refused_while_the_money_differs() {
     let mut screens = Screens::new();
     let (team, id) = team_with_details("PAID", "sum(amount) AS captured").await;
@@ -65,7 +65,7 @@ async fn details_that_change_by_themselves_refuse_nothing() {
     apply(&team, &operation).expect_status(0);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_value_binds_whatever_its_name_unless_the_configuration_names_it() {
     let (mut team, id) = team_with_details("PAID", "min(dispute) AS dispute_request").await;
     let runner = team.start_runner().await;

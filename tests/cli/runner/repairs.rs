@@ -64,7 +64,7 @@ async fn a_repair_runs_with_the_runners_configuration() {
     team.assert_audit_log_is_intact();
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn an_approved_repair_is_recorded_under_its_requester_whichever_runner_applies_it() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let mut team = Team::for_database(db, &saga::repair::sql_compensation_config()).await;
@@ -153,7 +153,7 @@ fn with_keyed_probe(config: &str, dir: &std::path::Path) -> String {
     format!("{config}\n[saga.checkout.probes.provider]\ncommand = {command}\n")
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn probes_run_only_on_the_runner_and_its_keys_stay_there() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -189,7 +189,7 @@ async fn probes_run_only_on_the_runner_and_its_keys_stay_there() {
     assert!(!dir.path().join("probed-with-no-key").exists());
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_terminated_runner_finishes_its_repair_and_hands_over_the_rest() {
     let (db, id) = saga::repair::database_with_checkout("PAID").await;
     let dir = tempfile::tempdir().unwrap();
@@ -212,7 +212,7 @@ async fn a_terminated_runner_finishes_its_repair_and_hands_over_the_rest() {
     assert!(dir.path().join("finished").exists());
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_takeover_asks_the_participants_and_never_repeats_the_script() {
     for needs_approval in [false, true] {
         let (db, id) = saga::repair::database_with_checkout("PAID").await;

@@ -93,7 +93,7 @@ async fn the_audit_log_names_the_requesters_role_and_the_runner() {
     team.assert_audit_log_is_intact();
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn every_kind_of_change_can_be_requested_and_undone() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
@@ -226,7 +226,7 @@ async fn the_triage_screen_works_for_a_requester() {
     assert_eq!(team.count_held().await, 0);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn on_the_triage_screen_only_another_role_is_offered_the_approval() {
     let team = Team::new().await;
     team.db
@@ -263,7 +263,7 @@ async fn on_the_triage_screen_only_another_role_is_offered_the_approval() {
     assert_eq!(team.count_held().await, 1);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_request_that_needs_approval_waits_for_another_person() {
     let team = Team::new().await;
     team.db

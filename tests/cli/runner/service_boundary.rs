@@ -42,7 +42,7 @@ fn run(role: &Role, service: &str, line: &str) -> Output {
     command(role, service, line).run()
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn another_service_can_neither_read_nor_approve() {
     let db = Team::new().await.db;
     let body = json!({"p": {"salary": "mauve"}});

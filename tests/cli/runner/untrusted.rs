@@ -74,7 +74,7 @@ async fn a_stored_request_for_holds_selects_no_more_than_its_requester_meant() {
     assert_eq!(team.count_rows(given_up).await, 2);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn the_runner_refuses_what_the_command_line_would_not_send() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;

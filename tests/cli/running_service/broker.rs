@@ -99,7 +99,7 @@ async fn messages_that_were_dead_lettered_unsent_point_to_the_broker(db: TestDat
     assert_eq!(replayed.json()["summary"]["done"], 5);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn every_main_command_works_after_three_hours_without_a_broker(db: TestDatabase) {
     let (mut service, mut ids) = begin_outage(&db).await;
 

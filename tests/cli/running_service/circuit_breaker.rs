@@ -252,7 +252,7 @@ async fn a_message_that_waits_behind_another_is_never_the_trial(db: TestDatabase
     assert_eq!(db.scalar::<Vec<i32>>(trials).await, [7]);
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn a_freeze_leaves_one_request_and_does_not_outlast_itself(db: TestDatabase) {
     let set_policy = |rule: &str| {
         let policy = change(&db, &format!("policy set any {rule}"))
@@ -351,7 +351,7 @@ async fn it_pauses_as_much_of_a_backlog_as_needs_no_approval(db: TestDatabase) {
     );
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn an_acknowledgement_covers_only_the_types_and_tenants_that_were_paused(db: TestDatabase) {
     let pause = async |name: &str, tenant: &str| {
         add_failures(&db, 1, |_| message(name, tenant), TIMEOUT).await;
@@ -585,7 +585,7 @@ async fn the_all_clear_mentions_order_only_if_it_may_be_lost(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(V0_4521))]
+#[suite::test(full, era(V0_4521))]
 async fn check_stays_critical_beside_a_poison_message(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let head = Row::outbox()

@@ -189,7 +189,7 @@ async fn a_message_that_overtakes_during_a_replay_is_reported(db: TestDatabase) 
     assert!(warnings.contains(&expected), "{warnings}");
 }
 
-#[suite::test(any_era(V0_2603, StandAlone))]
+#[suite::test(full, any_era(V0_2603, StandAlone))]
 async fn a_bulk_replay_beside_a_busy_worker_keeps_every_stream_in_order(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let mut messages = BTreeMap::new();

@@ -47,7 +47,7 @@ async fn try_one(db: &TestDatabase, worker: &mut Worker, id: &str) -> uuid::Uuid
     worker.claim(WorkTable::Outbox).await[0]
 }
 
-#[suite::test(each_era(V0_1024, StandAlone))]
+#[suite::test(full, each_era(V0_1024, StandAlone))]
 async fn the_advice_follows_an_outage_that_no_rule_knows(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [first, second, ..] = insert_letters::<12>(&db, UNKNOWN).await;

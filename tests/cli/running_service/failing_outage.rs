@@ -142,7 +142,7 @@ async fn an_acknowledgement_covers_only_its_error(db: TestDatabase) {
     screens.add(&run(&db, &format!("stream blocked {id}")));
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn messages_that_stop_running_are_not_posted_as_a_recovery(db: TestDatabase) {
     let webhook = Webhook::start();
     let titles_of_an_hour = || {

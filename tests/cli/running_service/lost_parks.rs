@@ -41,7 +41,7 @@ async fn a_late_failure_report_ends_a_park(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn a_park_that_ended_as_intended_is_not_lost(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let succeed = |line: &str| change(&db, line).json_output().run().expect_status(0);

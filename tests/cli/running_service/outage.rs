@@ -165,7 +165,7 @@ fn follow_first_suggestion(db: &TestDatabase) -> Terminal {
 }
 
 // On 0.962.0, a message's retries start again with each dead letter, so the service never stops.
-#[suite::test(any_era(V0_1024, V0_2603, StandAlone))]
+#[suite::test(full, any_era(V0_1024, V0_2603, StandAlone))]
 async fn the_first_suggestion_replays_a_small_outage_with_an_approver(db: TestDatabase) {
     replay_with_an_approver(&db, 200, 30).await;
 }
@@ -361,7 +361,7 @@ async fn a_limit_that_was_given_is_exact_at_a_prompt(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, [once[0].id]);
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn the_example_runbook_heals_an_outage_beside_held_dead_letters(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let held = Message::events::<120>();
@@ -408,7 +408,7 @@ fn example_runbook(db: &TestDatabase, folder: &Path, canary_wait: &str) -> Whizb
     command(db, "runbook").args([&file])
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn the_example_runbook_tries_only_a_few_while_the_outage_lasts(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for _ in 0..12 {

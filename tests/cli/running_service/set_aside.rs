@@ -56,7 +56,7 @@ async fn a_park_of_a_long_stream_lets_the_others_run(db: TestDatabase) {
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn followers_return_when_their_head_is_released(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for (table, length) in [(Outbox, 110), (Perspective, 210)] {
@@ -94,7 +94,7 @@ async fn followers_return_by_themselves_after_a_timed_park(db: TestDatabase) {
     assert_eq!(run_all(&mut worker, Outbox).await, messages);
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn followers_that_were_left_behind_are_reported(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for flags in ["", " --until +7d"] {

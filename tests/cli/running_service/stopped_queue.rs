@@ -229,7 +229,7 @@ async fn receive_events(db: &TestDatabase, count: usize) -> Uuid {
     ids[0]
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn a_parked_inbox_event_lets_eight_messages_stop_the_outbox(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut service = LivingService::start(&db).await;

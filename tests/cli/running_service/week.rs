@@ -150,7 +150,7 @@ impl<'d> Week<'d> {
     }
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn a_few_short_flaps_post_nothing(db: TestDatabase) {
     assert_flaps_post_nothing(&db, 4).await;
 }
@@ -181,7 +181,7 @@ async fn assert_flaps_post_nothing(db: &TestDatabase, flap_count: i64) {
     week.assert_each_event_ran_once();
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn an_outage_of_ninety_minutes_costs_no_message_its_place(db: TestDatabase) {
     assert_outage_is_survived(&db, 90).await;
 }
@@ -244,7 +244,7 @@ async fn assert_outage_is_survived(db: &TestDatabase, minutes: i64) -> Vec<Value
     week.posts
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_poison_message_posts_once() {
     let db = TestDatabase::new(Era::StandAlone).await;
     let mut week = Week::start(&db).await;

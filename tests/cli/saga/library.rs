@@ -317,7 +317,7 @@ fn show(db: &TestDatabase, saga: Uuid) -> Value {
     rows(run(db, "", &["saga", "show", &saga.to_string()]).expect_status(0)).remove(0)
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_saga_has_ended_once_it_is_rolled_back_or_its_completion_is_dispatched() {
     let db = TestDatabase::new(Era::StandAlone).await;
     create_tables(&db).await;

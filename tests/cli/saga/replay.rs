@@ -114,7 +114,7 @@ fn unreadable_configurations() -> [(String, i32, &'static str); 4] {
 
 // If a guard cannot read what it needs, the change fails, whether it came from ids, a filter or an
 // earlier plan.
-#[suite::test]
+#[suite::test(full)]
 async fn unreadable_sagas_stop_the_replay() {
     let db = database().await;
     checkout(1, "COMPENSATING").insert(&db).await;

@@ -265,7 +265,7 @@ async fn insert_instances(db: &TestDatabase) -> Instances {
     Instances { live, gone }
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase) {
     db.execute("ALTER TABLE wh_perspective_events ALTER COLUMN partition_number DROP NOT NULL")
         .await;

@@ -118,7 +118,7 @@ async fn messages_that_wait_for_their_commit_sequence_are_named() {
     assert_eq!(mentioned_by(&db, event, "commit stamper"), [false; 4]);
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn partitions_without_a_live_owner_are_named() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::StandAlone).await;

@@ -12,7 +12,7 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: TestDatabase) {
     let streams = |verb: &str, condition: &str| -> Vec<String> {
         let report = run(&db, &["stream", verb, "--where", condition]);

@@ -305,7 +305,7 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
     );
 }
 
-#[suite::test(era(V0_1024))]
+#[suite::test(full, era(V0_1024))]
 async fn the_head_is_shown_even_when_counting_runs_into_its_limit(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();

@@ -61,7 +61,7 @@ async fn assert_undo_restores_despite(
         .expect_status(0);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     let steps: [&[&str]; 6] = [
@@ -106,7 +106,7 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
     let message = db.insert(Row::inbox()).await;
     db.execute("DELETE FROM wh_message_deduplication").await;
@@ -300,7 +300,7 @@ async fn an_undone_replay_leaves_no_superseded_dead_letter_to_a_hazardous_retry(
     assert_eq!(db.scalar::<i64>(due_sql).await, 0);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
     let pending = db.insert(DeadLetter::outbox()).await.to_string();
     let held = db.insert(DeadLetter::outbox().on_hold()).await.to_string();

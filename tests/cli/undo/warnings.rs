@@ -9,7 +9,7 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
     let mut screens = Screens::new();
     let schedule = db.insert(Row::schedule(1)).await;

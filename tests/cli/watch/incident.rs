@@ -25,7 +25,7 @@ impl TriageScreen {
     }
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn invariants_that_were_never_checked_are_checked_with_a_key() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
@@ -39,7 +39,7 @@ fn invariants_that_were_never_checked_are_checked_with_a_key() {
     screen.expect_number("Invariants", None);
 }
 
-#[suite::test]
+#[suite::test(full)]
 fn the_demo_can_be_cleared_with_the_keys_that_are_offered() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);

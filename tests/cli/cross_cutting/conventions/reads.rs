@@ -174,7 +174,7 @@ async fn a_list_fits_the_terminal_and_is_whole_in_a_pipe(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn an_unknown_id_exits_6_alone_and_3_among_known_ones(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let unknown = Uuid::now_v7().to_string();

@@ -90,7 +90,7 @@ async fn fill_work_rows(db: &TestDatabase) -> Uuid {
     stream
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
     let stream = fill_work_rows(&db).await.to_string();
     let all = list_rows(&db, ["poison", "list"], &["--min-attempts", "0"]);
@@ -166,7 +166,7 @@ fn count_matches(db: &TestDatabase, verb: &str, filter: &[&str]) -> u64 {
     matched_count(&change_command(db, &words).run().expect_status(0))
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn a_change_selects_what_a_list_shows_and_says_that_it_hides(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let instance = db.insert(Row::gone_instance()).await;
@@ -230,7 +230,7 @@ async fn a_change_selects_what_a_list_shows_and_says_that_it_hides(db: TestDatab
     }
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn every_change_of_dead_letters_selects_what_a_list_shows(db: TestDatabase) {
     for nth in 0..6 {
         let letter = DeadLetter::inbox().error(CAUSES[nth % 2]).at("-3days");
@@ -315,7 +315,7 @@ fn list_poison(db: &TestDatabase, filter: &[&str]) -> Vec<Value> {
 }
 
 /// An inbox row without a state row is never claimed, and `retry` repairs it.
-#[suite::test(any_era(V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_2603, V0_4521, StandAlone))]
 async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let lost = || {
@@ -386,7 +386,7 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(stateless_rows_sql).await, 0);
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for table in WorkTable::ALL {

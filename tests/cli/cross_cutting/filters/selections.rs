@@ -48,7 +48,7 @@ fn plan_and_apply(db: &TestDatabase, args: &[&str]) -> Output {
     change_command(db, &apply).run()
 }
 
-#[suite::test(each_era)]
+#[suite::test(full, each_era)]
 async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
     fill_work_rows(&db).await;
     if db.era() >= Era::V0_4521 {

@@ -63,7 +63,7 @@ async fn a_list_has_one_order_and_one_cursor_even_if_rows_tie() {
     );
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn every_read_names_the_database_that_fails_and_shows_the_others() {
     let shop = Shop::new().await;
     for (db, profile) in [(&shop.orders, "orders"), (&shop.payments, "payments")] {

@@ -170,22 +170,22 @@ impl Pairs {
     }
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn of_queued_messages(db: TestDatabase) {
     QUEUED.check(&db, People::WithOwnNames).await;
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_4521, StandAlone))]
 async fn of_dead_letters(db: TestDatabase) {
     DEAD.check(&db, People::WithOwnNames).await;
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn of_queued_messages_with_a_shared_login(db: TestDatabase) {
     QUEUED.check(&db, People::WithOwnRoles).await;
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_4521, StandAlone))]
 async fn of_dead_letters_with_a_shared_login(db: TestDatabase) {
     DEAD.check(&db, People::WithOwnRoles).await;
 }

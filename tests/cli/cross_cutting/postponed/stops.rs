@@ -87,7 +87,7 @@ async fn a_plan_by_filter_skips_what_its_planner_has_held_since(db: TestDatabase
     assert_eq!(count_queued(&db).await, 0);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_4521, StandAlone))]
 async fn each_persons_hold_outlasts_the_others(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox_without_stream()).await;
     let people = [ME, COLLEAGUE, "noor"];
@@ -277,7 +277,7 @@ async fn a_timed_park_keeps_a_later_schedule_of_the_application(db: TestDatabase
 const SOON: &str = "2099-01-01T00:00:00Z";
 const LATER: &str = "2099-02-01T00:00:00Z";
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn a_shorter_park_is_recorded_beside_a_colleagues(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -315,7 +315,7 @@ async fn a_shorter_park_is_recorded_beside_a_colleagues(db: TestDatabase) {
 }
 
 /// Each step is a change of someone's park, and the row must wait for the longest that remains.
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn a_row_waits_for_the_longest_of_everyones_parks(db: TestDatabase) {
     const NOOR: &str = "noor";
     let (soon, later) = (

@@ -336,12 +336,12 @@ async fn check_table<C: Case>(db: &TestDatabase) {
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn of_queued_messages(db: TestDatabase) {
     check_table::<Queued>(&db).await;
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_4521, StandAlone))]
 async fn of_dead_letters(db: TestDatabase) {
     check_table::<Dead>(&db).await;
 }

@@ -48,7 +48,7 @@ async fn finished_rows_are_left_alone(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
     let mut screens = Screens::new();
     let live = db.insert(long_lived_instance()).await;
@@ -313,7 +313,7 @@ async fn a_refusal_changes_nothing_and_is_recorded(db: TestDatabase) {
     assert_eq!(records, (5, 5));
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
     let mut screens = Screens::new();
     let live = db.insert(long_lived_instance()).await;
@@ -419,7 +419,7 @@ async fn a_reason_that_lost_its_quotes_is_refused(db: TestDatabase) {
     );
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
     let mut screens = Screens::new();
     for era in [Era::V0_1024, Era::V0_2603] {

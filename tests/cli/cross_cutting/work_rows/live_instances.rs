@@ -39,7 +39,7 @@ fn assert_refused_as_leased(db: &TestDatabase, held: &str) {
     }
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_4521, StandAlone))]
 async fn a_row_of_an_instance_that_the_service_calls_alive_is_left_alone(db: TestDatabase) {
     let instance = db.insert(pooled_instance()).await;
     for table in WorkTable::ALL {

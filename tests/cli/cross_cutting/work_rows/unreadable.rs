@@ -74,7 +74,7 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     let mut screens = Screens::new();
     let verbs: [&[&str]; 6] = [
@@ -230,7 +230,7 @@ async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(d
     assert!(held["warnings"].to_string().contains(&text(odd)), "{held}");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;
     for at in ["294276-12-31T23:59:59.999999Z", "-infinity", "infinity"] {

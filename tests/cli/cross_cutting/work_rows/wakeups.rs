@@ -68,7 +68,7 @@ async fn insert_quietly(db: &TestDatabase, row: Row, wakeups: &mut Wakeups) -> U
     id
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let mut screens = Screens::new();
     let owner = db.insert(long_lived_instance()).await;

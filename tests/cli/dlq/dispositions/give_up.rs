@@ -8,7 +8,7 @@ use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     let mut screens = Screens::new();
     let by_operator = db.insert(DeadLetter::outbox_without_stream()).await;

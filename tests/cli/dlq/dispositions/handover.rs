@@ -10,7 +10,7 @@ use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::services::add_billing_service;
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestDatabase) {
     let schedule = Uuid::now_v7();
     for place in ["envelope", "metadata"] {
@@ -126,7 +126,7 @@ const HANDOVERS: [&[&str]; 3] = [
     &["hold", "--until-deploy"],
 ];
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
     for table in WorkTable::ALL {
         let work = table.row();
@@ -217,7 +217,7 @@ async fn an_earlier_recovery_does_not_prevent_a_handover(db: TestDatabase) {
     .expect_status(0);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase) {
     add_billing_service(&db).await;
     let mover = Uuid::now_v7();
@@ -265,7 +265,7 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
     }
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn handing_over_a_dead_letter_of_unknown_owner_needs_assume_own(db: TestDatabase) {
     let instance = db.insert(Row::gone_instance()).await;
     for verb in HANDOVERS {

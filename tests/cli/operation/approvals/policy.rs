@@ -109,7 +109,7 @@ async fn the_rule_for_replay_covers_every_way_to_let_dead_letters_run(db: TestDa
     make_change(&db, &import);
 }
 
-#[suite::test(era(V0_4521))]
+#[suite::test(full, era(V0_4521))]
 async fn a_freeze_and_the_rule_for_compensate_cover_every_refund(db: TestDatabase) {
     create_tables(&db).await;
     create_refunds_table(&db).await;

@@ -222,7 +222,7 @@ async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
         .expect_status(0);
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db, 30).await;

@@ -77,7 +77,7 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
     assert_eq!(unordered, 0);
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
     insert_dead_letters(&db, 510).await;
     let chunks = async |operation: &Output| -> i32 {
@@ -266,7 +266,7 @@ async fn the_printed_command_undoes_a_selection(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
     insert_dead_letters(&db, 12).await;
     let decided = async |status: &str| -> i64 {

@@ -185,7 +185,7 @@ fn add_warnings_and_objections(screens: &mut Screens, plan: &Output) {
     screens.add_part(plan, "warnings and objections", lines.join("\n"));
 }
 
-#[suite::test(era(V0_2603))]
+#[suite::test(full, era(V0_2603))]
 async fn the_preview_of_a_very_large_change_is_estimated_from_all_its_streams(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error("System.TimeoutException: timed out"))
         .await;
@@ -231,7 +231,7 @@ async fn the_preview_of_a_very_large_change_is_estimated_from_all_its_streams(db
     );
 }
 
-#[suite::test(era(V0_2603))]
+#[suite::test(full, era(V0_2603))]
 async fn an_estimate_makes_no_promise_about_the_end_of_a_long_stream(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
 

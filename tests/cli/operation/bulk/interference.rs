@@ -162,7 +162,7 @@ async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
     assert_audit_has_items(&db, 60).await;
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_dead_letters(&db, 20).await;
@@ -203,7 +203,7 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     assert_audit_has_items(&db, 20).await;
 }
 
-#[suite::test(era(V0_4521))]
+#[suite::test(full, era(V0_4521))]
 async fn a_slow_chunk_of_the_second_connection_is_no_conflict(db: TestDatabase) {
     insert_dead_letters(&db, 200).await;
     let operation = plan_replay(&db);

@@ -137,7 +137,7 @@ async fn a_killed_replay_resumes_where_it_stopped(db: TestDatabase) {
     assert_audit_has_items(&db, 200).await;
 }
 
-#[suite::test(any_era)]
+#[suite::test(full, any_era)]
 async fn two_processes_that_apply_the_same_operation_share_the_work(db: TestDatabase) {
     insert_dead_letters(&db, 200).await;
     let operation = plan_replay(&db);

@@ -50,7 +50,7 @@ async fn dead_messages_return_among_those_that_wait(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(StandAlone))]
+#[suite::test(full, era(StandAlone))]
 async fn chunks_and_canaries_begin_with_the_first_message(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let by_letters = "SELECT string_agg(dead_letter_id::text, ' ' ORDER BY source_id)

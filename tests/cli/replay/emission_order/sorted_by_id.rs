@@ -28,7 +28,7 @@ async fn receive(db: &TestDatabase, ids: [i32; 3]) -> [Message; 3] {
     events
 }
 
-#[suite::test(era(V0_4521))]
+#[suite::test(full, era(V0_4521))]
 async fn a_received_event_is_refused_until_it_would_be_stored_in_its_place(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut service = LivingService::start(&db).await;

@@ -193,7 +193,7 @@ async fn a_message_that_is_dead_lettered_again_has_not_left(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
 
-#[suite::test(era(V0_4521))]
+#[suite::test(full, era(V0_4521))]
 async fn a_stopped_replay_returns_its_unsent_messages_and_releases_the_others(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut service = LivingService::start(&db).await;
@@ -452,7 +452,7 @@ async fn a_colleagues_change_ends_the_waves_and_stays(db: TestDatabase) {
     }
 }
 
-#[suite::test(era(V0_4521))]
+#[suite::test(full, era(V0_4521))]
 async fn waves_end_if_nothing_leaves_and_that_needs_no_approval(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     dead_stream(&db, [3, 2, 1]).await;

@@ -138,7 +138,7 @@ async fn run_scenario(seed: u64) {
     checks::assert_safety(&world).await;
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn the_lifecycle_holds_in_one_scenario() {
     run_scenario(0).await;
 }

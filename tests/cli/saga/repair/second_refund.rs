@@ -36,7 +36,7 @@ async fn last_step(db: &TestDatabase, action: &str) -> String {
     .await
 }
 
-#[suite::test]
+#[suite::test(full)]
 async fn a_colleague_without_the_sagas_configuration_can_release_none_of_its_messages() {
     let (db, id) = database_with_checkout("PAID").await;
     let insert = async |row| db.insert(refund(row, &id)).await.to_string();
