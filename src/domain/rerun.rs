@@ -120,6 +120,7 @@ pub enum GuardQuestion {
     IsStreamClosed,
     WouldMixStream,
     WasHandled,
+    AwaitsLock,
 }
 
 impl UncheckedGuard {
@@ -130,6 +131,7 @@ impl UncheckedGuard {
             GuardQuestion::IsStreamClosed => ("its stream is sealed or archived", None),
             GuardQuestion::WouldMixStream => ("its stream accepts its kind of event", None),
             GuardQuestion::WasHandled => ("it has been handled already", Some(AGAIN)),
+            GuardQuestion::AwaitsLock => ("it is already back, and waits for a lock", None),
         };
         let message = format!(
             "This role can't check whether {question}. Ask the schema's owner to run `{}`. \
@@ -281,7 +283,7 @@ pub fn objections(evidence: &RerunEvidence, route: RerunRoute) -> Vec<Objection>
         .unchecked
         .iter()
         .filter(|guard| match guard.question {
-            GuardQuestion::IsPurged | GuardQuestion::WasHandled => true,
+            GuardQuestion::IsPurged | GuardQuestion::WasHandled | GuardQuestion::AwaitsLock => true,
             GuardQuestion::WouldMixStream => route != RerunRoute::InPlace,
             GuardQuestion::IsStreamClosed => route != RerunRoute::InPlace && needs_stream(evidence),
         });

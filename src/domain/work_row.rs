@@ -80,6 +80,9 @@ pub struct WorkRow {
     pub has_false_error: bool,
 }
 
+/// How [`WorkRow::awaited_lock`] begins if the lock stands for a capability.
+const CAPABILITY_LOCK: &str = "whizbang.capability/";
+
 /// The inbox rows of a stream that wait for each other (facts §4).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::EnumString)]
 #[strum(serialize_all = "kebab-case")]
@@ -169,18 +172,26 @@ impl WorkRow {
         self
     }
 
+    /// Whether the message waits for something that an operating mode can withhold.
+    pub fn awaits_capability(&self) -> bool {
+        let lock = self.awaited_lock.as_deref();
+        lock.is_some_and(|lock| lock.starts_with(CAPABILITY_LOCK))
+    }
+
     /// Says which lock the message waits for, in whole sentences.
     pub fn describe_lock_wait(&self, now: Instant) -> Option<String> {
         let lock = self.awaited_lock.as_deref()?;
-        let holder = if lock.starts_with("whizbang.capability") {
-            "the service's operating mode allows that capability again"
-        } else {
-            "the lock is granted"
-        };
-        Some(format!(
-            "It began to wait for the lock {lock} {}, and returns to the inbox once {holder}.",
-            self.created_at.ago_in_sentence(now)
-        ))
+        let since = self.created_at.ago_in_sentence(now);
+        Some(match lock.strip_prefix(CAPABILITY_LOCK) {
+            Some(capability) => format!(
+                "It left the inbox {since}, because it needs the capability {capability}. It returns \
+                 when the service's operating mode allows that."
+            ),
+            None => format!(
+                "It left the inbox {since} to wait for the lock {lock}. It returns when it gets the \
+                 lock."
+            ),
+        })
     }
 
     /// Whether this is a tick of a saga's watchdog that hasn't been tried yet.

@@ -163,6 +163,7 @@ pub async fn run(
     }
 
     context.verify_rules_of(verb.action()).await?;
+    change.require_changeable_heads(context).await?;
 
     change.survey = FilterSurvey::take(
         context,

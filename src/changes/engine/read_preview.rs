@@ -6,14 +6,18 @@
 use uuid::Uuid;
 
 use super::ChangeRun;
+use super::any_verb::{BatchTerms, PreviewState};
+use super::outcome::refused;
 use crate::changes::engine::preview::PreviewDetail;
 use crate::changes::engine::preview::{Preview, PreviewOptions};
 use crate::changes::engine::trial::Trial;
-use crate::domain::change::ChangeAction;
-use crate::error::Result;
+use crate::domain::change::{ChangeAction, PlannedItem};
+use crate::error::{Error, Result};
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::operator::bulk::{MemberClaim, MemberList, list_members, preview_canary};
+use crate::store::operator::bulk::{
+    MemberClaim, MemberList, MemberSelection, list_members, preview_canary,
+};
 
 /// The previewed effect of a change on a service.
 pub(super) struct ServicePreview {
@@ -69,6 +73,34 @@ impl<'a> ChangeRun<'a> {
         self.require_any_head(count)?;
         self.require_canary_choice(count)?;
         Ok(ListedItems::Selected(members))
+    }
+
+    /// Refuses `--with-followers` if a head would be skipped. Heads are changed last, so their
+    /// followers would be gone by then.
+    pub(super) async fn require_changeable_heads(&self, context: &mut Context<'_>) -> Result<()> {
+        let MemberSelection::WithFollowers(tails) = &self.selected.members else {
+            return Ok(());
+        };
+
+        let overrides = self.verb.overrides();
+        let terms = BatchTerms::new(&overrides, Some(&self.guards));
+        let state = PreviewState::default();
+        let preview = async |tx: &mut ReadTx<'_>| {
+            let (heads, table) = (&tails.heads, tails.table);
+            self.verb.preview(tx, heads, table, terms, &state).await
+        };
+        let heads = context.store.read(preview).await?.items;
+
+        let is_skipped =
+            |head: &&PlannedItem<()>| head.target.is_some() && !head.is_ready(&overrides);
+        match heads.iter().find(is_skipped) {
+            None => Ok(()),
+            Some(head) => Err(Error::conflict(format!(
+                "nothing was changed, because message {} would stay behind without its followers",
+                head.requested_id
+            ))
+            .hint(refused(head, &overrides).message())),
+        }
     }
 
     /// Whether this is the dry run of a change that would prompt.

@@ -33,7 +33,7 @@ use crate::reporting::other_ids;
 use crate::session::context::Context;
 use crate::store::Store;
 use crate::store::service::streams::{
-    self, DiagnosisSubject, EntryContent, EntryKey, StreamTimelineEntry,
+    self, DiagnosisSubject, EntryContent, EntryKey, StreamTimelineEntry, delays,
 };
 use crate::store::{DecodedRow, ReadTx};
 
@@ -451,7 +451,8 @@ impl listing::PagedList for StreamRows {
             return Ok(Vec::new());
         }
 
-        let circumstances = streams::fetch_circumstances(tx).await?;
+        let mut circumstances = streams::fetch_circumstances(tx).await?;
+        delays::try_to_look_for_outage(tx, &mut circumstances).await?;
         let after = after.map(|after| (&after.key, after.inclusive));
         let entries =
             streams::fetch_timeline(tx, &streams, messages.as_deref(), after, limit).await?;

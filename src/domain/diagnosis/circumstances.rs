@@ -52,6 +52,8 @@ pub struct ServiceCircumstances {
     /// Set if the outbox looks as it does while the broker is down or an operating mode holds it, and
     /// that was looked for.
     pub broker_outage: Option<BrokerOutage>,
+    /// The operating mode, if it isn't the normal one and a message waits for a capability.
+    pub withholding_mode: Option<OperatingMode>,
     /// Set instead if only one of several instances holds late messages.
     pub stuck_instance: Option<UnsentMessages>,
     /// The queues that blocked rows have stopped, or can stop. Empty unless they were looked for.
@@ -235,8 +237,10 @@ pub struct RowFacts {
 impl RowFacts {
     /// The time until which to park the row again, unless its lost or weak park has no end.
     pub fn end_of_broken_park(&self) -> Option<Instant> {
-        let weak_end = self.row.scheduled_for.filter(|_| self.has_weak_park);
-        let end = self.lost_park_end.or(weak_end);
+        let end = match self.lost_park_end {
+            None if self.has_weak_park => self.row.scheduled_for,
+            end => end,
+        };
         end.filter(|time| *time != Instant::Infinity)
     }
 
@@ -332,8 +336,10 @@ impl ServiceCircumstances {
 
     /// The outage that keeps the rows of this table from finishing.
     pub fn outage_of(&self, table: WorkTable) -> Option<&BrokerOutage> {
-        let outage = self.broker_outage.as_ref();
-        outage.filter(|_| table == WorkTable::Outbox)
+        match table {
+            WorkTable::Outbox => self.broker_outage.as_ref(),
+            WorkTable::Inbox | WorkTable::Perspective => None,
+        }
     }
 
     /// The operating mode, if that is why the outbox isn't sent.

@@ -66,7 +66,7 @@ pub(super) fn explain_cause(
         WaitCause::HeldByMode => {
             Vec::from_iter(circumstances.holding_mode().map(OperatingMode::describe))
         }
-        WaitCause::AwaitsLock => Vec::from_iter(facts.row.describe_lock_wait(now)),
+        WaitCause::AwaitsLock => explain_lock_wait(facts, circumstances),
         WaitCause::DeadLease(lease) => explain_dead_lease(facts, lease, circumstances),
         WaitCause::Unclaimed(unclaimed) => explain_unclaimed(facts, unclaimed, circumstances),
         WaitCause::InstanceStopped {
@@ -110,6 +110,15 @@ fn forecast_claim(facts: &RowFacts, circumstances: &ServiceCircumstances) -> &'s
     } else {
         "an instance will claim it on its next poll"
     }
+}
+
+fn explain_lock_wait(facts: &RowFacts, circumstances: &ServiceCircumstances) -> Vec<String> {
+    let mut lines = Vec::from_iter(facts.row.describe_lock_wait(circumstances.now()));
+    if facts.row.awaits_capability() {
+        let mode = circumstances.withholding_mode.as_ref();
+        lines.extend(mode.map(OperatingMode::describe));
+    }
+    lines
 }
 
 fn explain_wait_for_earlier_event(facts: &RowFacts) -> Vec<String> {

@@ -50,18 +50,10 @@ impl OperatingMode {
     /// Names the mode and its origin, in a sentence.
     pub fn describe(&self) -> String {
         let origin = match (&self.actor, &self.reason) {
-            (Some(actor), Some(reason)) => format!(", which {actor} set (\"{reason}\")"),
+            (Some(actor), Some(reason)) => format!(", set by {actor} (\"{reason}\")"),
             _ => String::new(),
         };
-        let effect = if self.always_holds_outbox() {
-            "holds"
-        } else {
-            "can hold"
-        };
-        format!(
-            "The service is in the operating mode {}{origin}, and that {effect} its outbox.",
-            self.name
-        )
+        format!("The service's operating mode is {}{origin}.", self.name)
     }
 }
 
@@ -80,15 +72,19 @@ impl BrokerOutage {
     pub fn cause(&self) -> &'static str {
         match &self.mode {
             Some(mode) if mode.always_holds_outbox() => MODE_HOLDS_OUTBOX,
-            Some(_) => "the service's operating mode probably holds the outbox",
+            Some(_) => "the service's operating mode is the likely cause",
             None => BROKER_IS_UNREACHABLE,
         }
     }
 
     /// What the end of the outage will bring, in whole sentences.
     pub fn forecast(&self) -> &'static str {
-        if self.mode.is_some() {
-            "Only the service can change its mode."
+        if let Some(mode) = &self.mode {
+            if mode.always_holds_outbox() {
+                "Nothing is sent until the mode is changed in the service."
+            } else {
+                "If that mode holds the outbox, nothing is sent until it is changed in the service."
+            }
         } else if self.can_dead_letter {
             "When the broker returns, the service may dead-letter some messages without sending \
              them. You can then replay those."

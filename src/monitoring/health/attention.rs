@@ -7,7 +7,6 @@ use crate::base::duration::format_coarse;
 use crate::base::text::counted;
 use crate::domain::check::CheckState;
 use crate::domain::claim_window::BusyCause;
-use crate::domain::diagnosis::WaitCause;
 use crate::domain::recovery_policy::longest_wait_if_busy;
 use crate::domain::tables::WorkTable;
 use crate::error::ExitStatus;
@@ -274,12 +273,12 @@ pub fn describe_automatic_retries(vitals: &ServiceVitals) -> Option<String> {
     }
 
     // A message that waits for a lock isn't retried, and may wait indefinitely.
-    let awaits_lock =
-        |lane: &BlockedLaneHead| vitals.diagnose_lane(lane) == Some(WaitCause::AwaitsLock);
-    let stream_count = vitals
-        .survey()
-        .filter(|_| !vitals.lanes().iter().any(awaits_lock))
-        .map_or(0, |survey| survey.streams.resuming_count());
+    let stream_count = match vitals.survey() {
+        Some(survey) if !vitals.lanes().iter().any(BlockedLaneHead::awaits_lock) => {
+            survey.streams.resuming_count()
+        }
+        _ => 0,
+    };
     let dead_letter_count = vitals
         .dead_letters
         .as_ref()

@@ -380,3 +380,47 @@ async fn a_message_that_the_service_has_stopped_is_no_lost_park(db: TestDatabase
 
     read(&db, "check lost-parks").expect_status(0);
 }
+
+#[suite::test(era(V0_8901))]
+async fn a_stream_that_was_parked_as_a_whole_is_unparked_as_a_whole(db: TestDatabase) {
+    let (whole, _) = insert_stream(&db, Outbox, untried, 3).await;
+    make_change(&db, &format!("stream park {whole}"));
+    let (partly, ids) = insert_stream(&db, Outbox, untried, 3).await;
+    make_change(&db, &format!("park {}", ids[0]));
+    make_change(&db, &format!("park {}", ids[1]));
+
+    read(&db, &format!("stream blocked {whole}"))
+        .assert_stderr_contains(&format!("whizbang stream unpark {whole}"));
+    read(&db, &format!("stream blocked {partly}"))
+        .assert_stderr_contains(&format!("whizbang unpark {}", ids[0]));
+}
+
+#[suite::test(era(V0_8901))]
+async fn the_followers_stay_if_their_head_cannot_be_promoted(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let (_, ids) = insert_stream(&db, Outbox, untried, 3).await;
+    make_change(&db, &format!("park {} --actor maria", ids[0]));
+    let promote = format!("promote {} --with-followers --give-up --chunk 1", ids[0]);
+
+    let before = db.checksum_wh_tables().await;
+    screens.add(&run_change(&db, &promote).expect_status(6));
+    assert_eq!(db.checksum_wh_tables().await, before);
+
+    make_change(&db, &format!("{promote} --include-postponed"));
+    let promoted: i64 = db.scalar("SELECT count(*) FROM wh_dead_letters").await;
+    assert_eq!(promoted, 3);
+}
+
+#[suite::test(era(V0_8901))]
+async fn a_park_that_has_ended_needs_no_unpark(db: TestDatabase) {
+    let (stream, ids) = insert_stream(&db, Outbox, untried, 2).await;
+    make_change(&db, &format!("park {} --until +2s", ids[0]));
+    tokio::time::sleep(std::time::Duration::from_secs(2)).await;
+
+    let screen = read(&db, &format!("stream blocked {stream}"));
+    assert!(
+        !screen.stderr.contains("whizbang unpark"),
+        "{}",
+        screen.stderr
+    );
+}

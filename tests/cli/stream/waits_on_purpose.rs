@@ -17,6 +17,10 @@ fn read(db: &TestDatabase, line: &str) -> Output {
     Whizbang::new(db).args(line.split(' ')).run()
 }
 
+fn request_mode(mode: &str) -> String {
+    format!("SELECT wh_request_operating_mode('{mode}', gen_random_uuid(), 'move', 'ben', NULL)")
+}
+
 /// Moves all messages out of the inbox, as a worker does if the operating mode holds a capability.
 async fn wait_for_lock(db: &TestDatabase, worker: &mut Worker) {
     worker.claim(WorkTable::Inbox).await;
@@ -43,6 +47,7 @@ async fn a_message_that_waits_for_a_lock_is_found_and_counted(db: TestDatabase) 
         .await;
     let operation = make_change(&db, &format!("retry {first}"));
     wait_for_lock(&db, &mut worker).await;
+    db.execute(&request_mode("ReadOnly")).await;
 
     assert_eq!(explain(&db, first)[0]["cause"], "awaits-lock");
     assert_eq!(run(&db, &["stream", "blocked"])["data"][0]["followers"], 1);
@@ -52,6 +57,8 @@ async fn a_message_that_waits_for_a_lock_is_found_and_counted(db: TestDatabase) 
     assert_eq!(waiting["data"].as_array().unwrap().len(), 1);
     for line in [
         "overview".to_owned(),
+        "check blocked-streams".to_owned(),
+        "stream blocked".to_owned(),
         format!("stream blocked {stream}"),
         format!("stream show {stream}"),
         format!("message show {first}"),
@@ -68,7 +75,9 @@ async fn a_message_that_waits_for_a_lock_is_found_and_counted(db: TestDatabase) 
 #[suite::test(era(V0_8901))]
 async fn a_role_that_cannot_see_such_messages_is_told_so(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
-    let id = db.insert(Row::inbox().column("is_event", false)).await;
+    let stream = Uuid::now_v7();
+    let command = Row::inbox().stream(stream).column("is_event", false);
+    let id = db.insert(command).await;
     wait_for_lock(&db, &mut worker).await;
     db.execute(&format!("REVOKE SELECT ON wh_lock_waiters FROM {OPERATOR}"))
         .await;
@@ -77,10 +86,33 @@ async fn a_role_that_cannot_see_such_messages_is_told_so(db: TestDatabase) {
         "overview".to_owned(),
         "stream blocked".to_owned(),
         format!("find {id}"),
+        format!("stream show {stream}"),
         format!("message show {id}"),
     ] {
         read(&db, &line).assert_stderr_contains("wh_lock_waiters");
     }
+}
+
+#[suite::test(era(V0_8901))]
+async fn a_replayed_message_that_waits_for_a_lock_is_still_in_its_queue(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut worker = Worker::start(&db).await;
+    let command = Message::new(MessageKind::Command, Uuid::now_v7(), 1);
+    let id = db.insert(command.inbox_row()).await;
+    make_change(&db, &format!("promote {id} --generation g1"));
+    make_change(&db, &format!("replay {id} --allow-unknown-order"));
+    worker.recover_due(1).await;
+    wait_for_lock(&db, &mut worker).await;
+
+    for stop in ["dlq hold", "dlq give-up"] {
+        let refusal = run_change(&db, &format!("{stop} {id}")).expect_status(6);
+        assert_eq!(refusal.json()["data"][0]["code"], "in-queue");
+    }
+
+    db.execute(&format!("REVOKE SELECT ON wh_lock_waiters FROM {OPERATOR}"))
+        .await;
+    let replay = run_change(&db, &format!("replay {id} --again --allow-out-of-order"));
+    screens.add_field(&replay.expect_status(6), "/data/0/message");
 }
 
 #[suite::test(era(V0_8901))]
@@ -90,18 +122,14 @@ async fn an_operating_mode_is_named_instead_of_the_broker(db: TestDatabase) {
     let id = db.insert(Row::outbox().at("-20m")).await;
     db.insert(Row::outbox().at("-19m")).await;
     worker.claim(WorkTable::Outbox).await;
-    let request = |mode: &str| {
-        format!(
-            "SELECT wh_request_operating_mode('{mode}', gen_random_uuid(), 'move', 'ben', NULL)"
-        )
-    };
 
-    db.execute(&request("ReadOnly")).await;
+    db.execute(&request_mode("ReadOnly")).await;
     assert_eq!(explain(&db, id)[0]["cause"], "operating-mode");
     screens.add(&read(&db, "overview"));
     screens.add(&read(&db, &format!("stream blocked {id}")));
+    screens.add(&read(&db, &format!("stream show {id}")));
 
-    db.execute(&request("Normal")).await;
+    db.execute(&request_mode("Normal")).await;
     assert_eq!(explain(&db, id)[0]["cause"], "broker-down");
 }
 

@@ -144,11 +144,11 @@ pub fn check(item: &mut PlannedItem<PlannedRow>, retention: Duration) {
 fn with_followers(deletion: &Warning) -> Warning {
     Warning::new(
         format!(
-            "{} The messages behind it are deleted too, each at the same age.",
+            "{} The messages behind it are deleted too, when they reach that age.",
             deletion.about_one
         ),
         format!(
-            "{} The messages behind them are deleted too, each at the same age.",
+            "{} The messages behind them are deleted too, when they reach that age.",
             deletion.about_many
         ),
     )

@@ -363,6 +363,7 @@ struct ServiceSurvey {
     gaps: Vec<String>,
     /// The reason why the service claims no work at all, if there is one.
     standstill: Option<&'static str>,
+    awaits_lock: bool,
     broker_outage: Option<BrokerOutage>,
     stuck_instance: Option<String>,
     crowded_queues: Vec<CrowdedQueue>,
@@ -483,6 +484,7 @@ impl listing::PagedList for BlockedStreams {
         let after = after.map(|after| (&after.key, after.inclusive));
         let blocked = streams::find_blocked(tx, &filter, after, &circumstances, limit).await?;
         let survey = blocked.survey();
+        let awaits_lock = blocked.awaits_lock();
         circumstances.overdue_for_grouping = blocked.overdue_for_grouping;
 
         let service = tx.capabilities().service.clone();
@@ -490,6 +492,7 @@ impl listing::PagedList for BlockedStreams {
         notes.extend(circumstances.service_notes(&service));
         let service_survey = ServiceSurvey {
             survey,
+            awaits_lock,
             gaps: blocked.gaps,
             standstill: circumstances.standstill_reason(),
             broker_outage: circumstances.broker_outage.clone(),
@@ -605,6 +608,7 @@ impl listing::PagedList for BlockedStreams {
             }
             // The totals would promise that nothing needs attention.
             let has_warning = service.broker_outage.is_some()
+                || service.awaits_lock
                 || service.stuck_instance.is_some()
                 || !service.crowded_queues.is_empty()
                 || !service.paused_types.is_empty();

@@ -1,11 +1,13 @@
 //! Decides what to do about a lane. Every screen follows this, and only turns its steps into
 //! commands or keys.
 
+use uuid::Uuid;
+
 use self::LaneAction::{Apply, Inspect, ReadReason, ShowBacklog, Unpark};
 use super::RemedyKind::{self, Park, Promote, Release, Retry, Wait};
 use super::{LaneRemedy, RemedyInputs};
 use crate::domain::diagnosis::cause::{ClaimObstacle, DeadLease, WaitCause};
-use crate::domain::diagnosis::{LaneDiagnosis, LaneStatus, ServiceCircumstances};
+use crate::domain::diagnosis::{LaneDiagnosis, LaneStatus, RowFacts, ServiceCircumstances};
 use crate::domain::error_text::describe_earlier_loss;
 use crate::domain::judgement::{ErrorCause, ErrorClass, Verdict};
 use crate::domain::work_row::WorkRow;
@@ -251,9 +253,21 @@ impl RemedyInputs<'_> {
     fn can_end_own_park(&self) -> bool {
         let row = &self.facts.row;
         self.facts.parked_by.as_ref().is_some_and(|it| it.is_own)
+            && row.scheduled_for > Some(self.circumstances.now())
             && !self.facts.wait.is_paused()
             && row.at_most_once_schedule.is_none()
             && !row.is_rejected_by_broker()
+    }
+
+    /// The stream, if the head's park has parked later messages too, which would go on blocking it.
+    fn stream_parked_as_a_whole(&self) -> Option<Uuid> {
+        let operation = |facts: &RowFacts| facts.parked_by.as_ref().map(|it| it.operation_id);
+        let (next, _) = self.lane.later_blockers.first()?;
+        if operation(next)? == operation(self.facts)? {
+            self.facts.row.stream_id
+        } else {
+            None
+        }
     }
 
     fn keeps_failing(&self) -> bool {
@@ -275,7 +289,13 @@ impl RemedyInputs<'_> {
             ShowBacklog => Some(command!("backlog").for_service(self.service).line()),
             Unpark => {
                 let reset = self.is_out_of_attempts().then_some("--reset-attempts");
-                Some(self.format_command("unpark", reset.as_slice()))
+                Some(match self.stream_parked_as_a_whole() {
+                    Some(stream) if reset.is_none() => {
+                        let unpark = command!("stream unpark {stream}");
+                        unpark.for_service(self.service).line()
+                    }
+                    _ => self.format_command("unpark", reset.as_slice()),
+                })
             }
             Apply(kind) => find_command(remedies, kind).cloned(),
         }

@@ -448,7 +448,7 @@ impl RemedyInputs<'_> {
         }
         if self.facts.wait.is_scheduled_by_application() {
             return self
-                .ineffective_remedy(Promote, "the application relies on it to run at its time");
+                .ineffective_remedy(Promote, "the application expects it at its scheduled time");
         }
         if matches!(
             self.cause,

@@ -39,7 +39,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let total = MeasuredValue::of_search(streams.total, survey.is_exact());
     let stuck = total.with_count(streams.stuck);
 
-    let mut message = survey.summary(circumstances.standstill_reason(), SurveyScope::All);
+    let lock = blocked.awaits_lock().then_some("some wait for a lock");
+    let mut message = survey.summary(circumstances.standstill_reason().or(lock), SurveyScope::All);
     if let Some(gap) = blocked.gaps.first() {
         message = format!("{message} ({gap})");
     }

@@ -49,11 +49,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     let them = if rows.len() == 1 { "it" } else { "them" };
     let cause = match rows.iter().filter(|it| it.has_weak_park).count() {
         0 => format!("the service or a change with SQL has replaced {them}"),
-        weak if weak == rows.len() => {
-            format!("the service's release lets later messages pass {them}")
-        }
-        _ => "some were replaced, and the service's release lets later messages pass the others"
-            .to_owned(),
+        weak if weak == rows.len() => format!("later messages can overtake {them} on this release"),
+        _ => "some were replaced, and later messages can overtake the rest".to_owned(),
     };
 
     // One command can repair only those that have the same end.

@@ -249,9 +249,14 @@ fn advise_on_outage(
         outbox.count_in(WorkState::Leased)
     );
     let name = outage.mode.as_ref().map_or("broker", |mode| &mode.name);
+    let mut remedy = outage.explain();
+    if outage.mode.is_some() && oldest_table == WorkTable::Inbox {
+        // A mode also makes inbox messages wait for the capabilities that it withholds.
+        remedy += " Inbox messages have waited even longer.";
+    }
     let reading = reading
         .with_advice(text, Some(&format!("stream blocked {}", outage.message_id)))
-        .with_remedy(&outage.explain())
+        .with_remedy(&remedy)
         .into_outage([name.to_owned()]);
 
     if oldest_table == WorkTable::Outbox && outbox.oldest_due() == outbox.oldest_leased {

@@ -297,7 +297,7 @@ impl MatchingDeadLetters {
 #[derive(Clone, Debug)]
 pub struct HeadsWithFollowers {
     pub heads: Vec<Uuid>,
-    table: Option<WorkTable>,
+    pub table: Option<WorkTable>,
     spared: SparedPostponements,
 }
 

@@ -424,6 +424,7 @@ pub async fn find_requeued_before(
     if ids.is_empty() || !tx.rules().follows_message {
         return Ok(BTreeMap::new());
     }
+    super::work_rows::note_hidden_lock_waiters(tx);
     let find = statement(REQUEUED).param("dead_letters", ids.to_vec());
     let rows: Vec<RequeuedLetterRow> = tx.fetch_all("check the messages' outcomes", find).await?;
     Ok(rows.into_iter().map(|row| (row.id, row.in_work)).collect())

@@ -12,6 +12,9 @@ CROSS JOIN LATERAL (
         SELECT w.message_id, w.recovered_from_dead_letter_id
         FROM inbox_states AS w WHERE is_received(d) AND w.message_id = d.source_id
         UNION ALL
+        SELECT w.parked_message_id, try_uuid(w.parked_message #>> '{inbox_state,recovered_from_dead_letter_id}')
+        FROM lock_waiters AS w WHERE is_received(d) AND w.parked_message_id = d.source_id
+        UNION ALL
         SELECT w.event_work_id, w.recovered_from_dead_letter_id
         FROM perspective_rows AS w WHERE is_projection_item(d) AND w.event_work_id = d.source_id
     ) AS w ON true

@@ -222,6 +222,7 @@ struct RerunEvidenceRow {
     predates_stream: bool,
     was_claimed: bool,
     began_receptors: bool,
+    was_requeued: bool,
     /// When its last attempt was over, if that is known.
     dead_lettered_at: Option<Instant>,
     /// Whether running it leads to a publish, which the broker may reject.
@@ -239,11 +240,16 @@ struct RerunEvidenceRow {
 
 impl RerunEvidenceRow {
     fn list_unchecked(&self, tx: &ReadTx<'_>) -> Vec<UncheckedGuard> {
-        use GuardQuestion::{IsPurged, IsStreamClosed, WasHandled, WouldMixStream};
+        use GuardQuestion::{AwaitsLock, IsPurged, IsStreamClosed, WasHandled, WouldMixStream};
 
         let table = self.source_table.known().map(SourceTable::replay_table);
         let has_stream = self.stream_id.is_some_and(|stream| !stream.is_nil());
-        let guards: [(bool, _, &[&str]); 5] = [
+        let guards: [(bool, _, &[&str]); 6] = [
+            (
+                table == Some(WorkTable::Inbox) && self.was_requeued,
+                AwaitsLock,
+                &["wh_lock_waiters"],
+            ),
             (has_stream, IsPurged, &[PURGE_MARKERS]),
             (has_stream, IsStreamClosed, &LIFECYCLE),
             (self.differs_in_kind, WouldMixStream, &[MIXING_ALLOWANCES]),

@@ -86,6 +86,13 @@ pub struct BlockedLaneHead {
     pub followers_wait_since: Option<Instant>,
 }
 
+impl BlockedLaneHead {
+    pub fn awaits_lock(&self) -> bool {
+        let head = self.head.as_read();
+        head.is_some_and(|facts| facts.row.awaited_lock.is_some())
+    }
+}
+
 /// The sort key of a lane. The one that has waited longest comes first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LanePosition {
@@ -127,6 +134,11 @@ pub struct BlockedLanes {
 }
 
 impl BlockedLanes {
+    /// Whether a fetched lane waits for a lock. Nothing retries it, and it may wait indefinitely.
+    pub fn awaits_lock(&self) -> bool {
+        self.lanes.iter().any(BlockedLaneHead::awaits_lock)
+    }
+
     /// The totals across all tables.
     pub fn survey(&self) -> LaneSurvey {
         LaneSurvey {

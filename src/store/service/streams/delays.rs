@@ -151,14 +151,24 @@ pub async fn look_for_outage(
     circumstances.unstamped = read(ERROR_CONTEXT, &unstamped)?.pop().unwrap_or_default();
 
     let unsent: Vec<UnsentMessages> = read(ERROR_CONTEXT, &unsent)?;
-    let mut mode = None;
-    if !unsent.is_empty() && tx.can_check("wh_operating_state") {
-        let query =
-            statement(OPERATING_MODE).param("live_instances", circumstances.live_instance_ids());
-        mode = tx.fetch_optional(OUTAGE_CONTEXT, query).await?;
+    if !unsent.is_empty() {
+        let mode = fetch_operating_mode(tx, circumstances).await?;
+        circumstances.diagnose_unsent(unsent, mode);
     }
-    circumstances.diagnose_unsent(unsent, mode);
     Ok(())
+}
+
+/// Returns `None` if the mode is the normal one, or if the role can't read it.
+pub(super) async fn fetch_operating_mode(
+    tx: &mut ReadTx<'_>,
+    circumstances: &ServiceCircumstances,
+) -> Result<Option<OperatingMode>> {
+    if !tx.can_check("wh_operating_state") {
+        return Ok(None);
+    }
+    let query =
+        statement(OPERATING_MODE).param("live_instances", circumstances.live_instance_ids());
+    tx.fetch_optional("read the operating mode", query).await
 }
 
 /// Like [`look_for_outage`], for a report that is still useful if the search times out.

@@ -193,6 +193,12 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> R
     if !tx.is_aborted() && stream_facts.lanes.iter().any(may_depend_on_broker) {
         delays::try_to_look_for_outage(tx, &mut stream_facts.circumstances).await?;
     }
+    let awaits_capability =
+        |lane: &LaneFacts| lane.rows.iter().any(|it| it.row.awaits_capability());
+    if !tx.is_aborted() && stream_facts.lanes.iter().any(awaits_capability) {
+        let circumstances = &mut stream_facts.circumstances;
+        circumstances.withholding_mode = delays::fetch_operating_mode(tx, circumstances).await?;
+    }
     let is_affected = |lane| may_depend_on_window(lane, &stream_facts.circumstances);
     if !tx.is_aborted() && stream_facts.lanes.iter().any(is_affected) {
         let circumstances = &mut stream_facts.circumstances;

@@ -133,6 +133,7 @@ pub async fn fetch_timeline(
     after: Option<(&EntryKey, bool)>,
     limit: i64,
 ) -> Result<Vec<StreamTimelineEntry>> {
+    crate::store::service::work_rows::note_hidden_lock_waiters(tx);
     let query = |sql: Query| -> Statement {
         statement(sql)
             .param("streams", streams.to_vec())

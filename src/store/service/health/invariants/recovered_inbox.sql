@@ -9,7 +9,7 @@ SELECT d.source_id::text AS key,
 FROM wh_dead_letters AS d
 WHERE d.recovered_at < now() - interval '5 minutes' AND is_received(d)
   AND unversioned_type(d.message_type) <> ALL ($handled_types)
-  AND NOT EXISTS (SELECT FROM inbox_rows AS w WHERE w.message_id = d.source_id)
+  AND NOT EXISTS (SELECT FROM inbox_rows AS w WHERE w.message_id = d.source_id) AND lock_waiter_of(d.source_id) IS NULL
   AND NOT EXISTS (SELECT FROM wh_event_store AS e WHERE e.event_id = d.source_id)
   AND NOT EXISTS (
       SELECT FROM wh_dead_letters AS later

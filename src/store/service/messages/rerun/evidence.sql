@@ -17,7 +17,7 @@ SELECT
     m.dead_letter_id AS id, m.source_table, m.stream_id, m.failure_reason, known.is_event,
     event.event_id IS NOT NULL AS is_stored,
     coalesce(m.source_table = 'wh_inbox' AND m.attempts_when_dlq > 0, false) AS was_claimed,
-    has_begun_receptors(m) AS began_receptors,
+    has_begun_receptors(m) AS began_receptors, m.last_recovery_at IS NOT NULL AS was_requeued,
     m.dead_lettered_at, m.is_published IS TRUE AS is_published,
 
     -- The body. The type of an offloaded message may already be that of the original one (facts §15.4).

@@ -16,7 +16,8 @@ FROM (
         FROM inbox_rows AS w
         WHERE w.stream_id = ANY ($streams)
         UNION ALL
-        SELECT w.stream_id, w.requested_at, w.parked_message_id, w.parked_message_id, true, NULL, false, ''
+        SELECT w.stream_id, coalesce((w.parked_message #>> '{inbox_row,received_at}')::timestamptz, w.requested_at),
+               w.parked_message_id, w.parked_message_id, true, NULL, false, ''
         FROM lock_waiters AS w
         WHERE w.stream_id = ANY ($streams) AND w.parked_message_id IS NOT NULL
     ) AS item
