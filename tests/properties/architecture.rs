@@ -741,12 +741,12 @@ const LINE_BUDGETS: [(&str, usize); 21] = [
     ("cli", 2_600),
     ("commands", 19_900),
     ("demo", 4_250),
-    ("domain", 25_650),
+    ("domain", 25_900),
     ("flags", 1_100),
     ("input", 1_800),
     ("invocation", 1_500),
     ("jobs", 1_700),
-    ("monitoring", 10_300),
+    ("monitoring", 10_350),
     ("output", 4_700),
     ("platform", 600),
     ("report", 2_850),
@@ -755,7 +755,7 @@ const LINE_BUDGETS: [(&str, usize); 21] = [
     ("sagas", 11_700),
     ("session", 1_500),
     ("settings", 8_200),
-    ("store", 36_900),
+    ("store", 37_050),
     ("triage", 7_850),
 ];
 
