@@ -17,7 +17,7 @@ use uuid::Uuid;
 pub use self::batch::ItemBatch;
 pub use self::consent::requirements::{check_expected, warn_about_unused_flags};
 pub use self::engine::exclusions::check_exclusions_of_list;
-pub use self::engine::guards::{ConfiguredGuards, Release, RunnableMessage};
+pub use self::engine::guards::{ConfiguredGuards, Release, Route, RunnableMessage};
 pub use self::engine::locks::{Locks, OnLocked};
 pub use self::engine::one_step::{OneStepChange, PromptPolicy};
 pub use self::engine::outcome::{HANDED_OVER, done, moved, not_done};
@@ -76,6 +76,16 @@ pub trait Verb {
     /// engine applies its [guards](engine::guards) to it.
     fn makes_runnable<'i>(&self, item: &'i PlannedItem<Self::Facts>)
     -> Option<RunnableMessage<'i>>;
+
+    /// Changes the plan of an item so that its message doesn't run, and clears its objections, if the
+    /// verb can. The engine calls this if only the guards refuse the item.
+    fn keep_from_running(&self, _item: &mut PlannedItem<Self::Facts>) {}
+
+    /// Returns the dead letters that it has skipped because newer messages have run, and that the
+    /// service would retry. The engine [prevents that](engine::overtaken).
+    fn take_overtaken(&self) -> Vec<Uuid> {
+        Vec::new()
+    }
 
     /// The holds, parks and other postponements that changing the item ends or shortens. The engine
     /// decides whether this operator may do that.

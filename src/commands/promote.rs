@@ -7,7 +7,7 @@ use uuid::Uuid;
 use crate::base::text::contains_control;
 use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::dead_letters::NoteAuthor;
-use crate::changes::verbs::guards::rerun::RerunGuard;
+use crate::changes::verbs::guards::flags::RerunGuard;
 use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::promote::{PromoteOptions, PromoteVerb, PromotedFate};
 use crate::commands::message::report::MessageReportArgs;

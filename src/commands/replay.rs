@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::Args;
 use uuid::Uuid;
 
-use crate::changes;
 use crate::changes::engine::declined::MAX_SUGGESTED_IDS;
 use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb, WavesFlag, warn_about_left_behind};
+use crate::changes::{self, Verb};
 use crate::commands::operation::watch::OperationWatchArgs;
 use crate::commands::operation::waves::note_all_left;
 use crate::domain::conclusion::Conclusion;
@@ -79,6 +79,12 @@ impl ReplayArgs {
         // Whoever repeats a replay that was killed finds nothing to do.
         if conclusion.operation_id.is_none() && conclusion.status == ExitStatus::Ok {
             note_all_left(context).await;
+        }
+        if (self.change.dry_run || bulk.plan_only) && !replay.take_overtaken().is_empty() {
+            context.console.note(
+                "The real run also keeps the service from retrying the skipped dead letters that \
+                 newer messages have overtaken.",
+            );
         }
         let is_sample = conclusion.preview_counts.is_some_and(|it| it.is_estimated);
         warn_about_retries(context, &replay.retried_anyway.take(), is_sample, filter);

@@ -3,7 +3,7 @@
 use clap::Args;
 
 use crate::changes::selection::SelectionArgs;
-use crate::changes::verbs::guards::rerun::RerunGuard;
+use crate::changes::verbs::guards::flags::RerunGuard;
 use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
 use crate::changes::verbs::work_rows::retention::RetentionFlag;

@@ -13,7 +13,7 @@ use crate::changes::engine::bulk::{BulkArgs, DEFAULT_CHUNK_SIZE};
 use crate::changes::engine::declined::HOLD_KEY;
 use crate::changes::engine::preview::Preview;
 use crate::changes::selection::PostponedArgs;
-use crate::changes::verbs::guards::rerun::RerunGuard;
+use crate::changes::verbs::guards::flags::{AtMostOnceGuard, RerunGuard};
 use crate::changes::verbs::undo::{UndoPurpose, UndoSettings, UndoVerb, check_undoable};
 use crate::changes::{self, SelectedItems};
 use crate::domain::change::ItemOutcome;
@@ -46,9 +46,8 @@ pub struct UndoArgs {
         value_parser = at_least(1_i32)
     )]
     max_attempts: Option<i32>,
-    /// Include dead letters of scheduled messages that must run only once; they may run twice
-    #[arg(long, help_heading = "Guards")]
-    break_at_most_once: bool,
+    #[command(flatten)]
+    at_most_once: AtMostOnceGuard,
     #[command(flatten)]
     rerun: RerunGuard,
     #[command(flatten)]
@@ -135,7 +134,7 @@ impl UndoArgs {
                 method,
                 reset_attempts: self.reset_attempts,
                 max_attempts: self.max_attempts,
-                break_at_most_once: self.break_at_most_once,
+                at_most_once: self.at_most_once,
                 rerun: self.rerun,
                 purpose: UndoPurpose::Requested,
             },

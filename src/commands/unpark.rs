@@ -4,7 +4,7 @@ use clap::Args;
 use uuid::Uuid;
 
 use crate::changes::selection::SelectionArgs;
-use crate::changes::verbs::guards::rerun::RerunGuard;
+use crate::changes::verbs::guards::flags::RerunGuard;
 use crate::changes::verbs::work_rows;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
@@ -86,7 +86,7 @@ impl UnparkArgs {
         }
 
         // That the broker may still drop messages is what a trial is for.
-        self.rerun.allow_lossy = true;
+        self.rerun.assume_broker_fixed = true;
         let guards = self.guards.with_table(Some(WorkTable::Outbox));
         let verb = UnparkVerb::new(
             self.selection.postponed.to_releaser(context)?,

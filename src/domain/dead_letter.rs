@@ -16,10 +16,15 @@ pub const RECOVERY_IS_BEHIND: &str = "the service's recovery is off or too slow"
 /// The generation of a promoted message if nothing shows that of the service.
 pub const PLACEHOLDER_GENERATION: &str = "unknown";
 
-/// Whether a generation names a build. The event store uses a fixed one for the events that it
-/// refuses (facts §1.17).
+/// Whether a generation names a build. The stores use fixed ones for the messages that they refuse
+/// (facts §1.17).
 pub fn is_build(generation: &str) -> bool {
-    !["whizbang/event-store-copy", PLACEHOLDER_GENERATION].contains(&generation)
+    ![
+        "whizbang/event-store-copy",
+        "whizbang/derived-id-collision",
+        PLACEHOLDER_GENERATION,
+    ]
+    .contains(&generation)
 }
 
 /// Whether a generation is the library's own version, which an ordinary deploy doesn't change
@@ -54,6 +59,8 @@ pub struct DeadLetter {
     pub recovery_attempts: i32,
     /// When the service will recover the message. `None` means immediately.
     pub next_recovery_at: Option<Instant>,
+    /// When its message was last requeued, by the service or by a replay.
+    pub last_recovery_at: Option<Instant>,
     pub recovered_at: Option<Instant>,
     /// The generation of the service when the message was dead-lettered.
     pub generation: String,
@@ -110,6 +117,8 @@ impl DeadLetter {
             self.failure_reason,
             FailureReason::SERIALIZATION_ERROR
                 | FailureReason::VALIDATION_ERROR
+                | FailureReason::SECURITY_CONTEXT_REQUIRED
+                | FailureReason::SERIALIZER_REGISTRATION_MISSING
                 | FailureReason::RECEPTOR_DENIED
                 | FailureReason::RECEPTOR_QUARANTINED
         );

@@ -1,11 +1,7 @@
 //! The status of a dead letter. Every table, flag and report uses these names and counts.
 
-use super::dead_letter::{
-    DeadLetter, NextRecovery, RECOVERY_IS_BEHIND, is_build, is_default_generation,
-};
-use super::recovery_policy::{PolicyStep, next_step};
+use super::dead_letter::{DeadLetter, NextRecovery, RECOVERY_IS_BEHIND};
 use super::status::Disposition;
-use super::tables::SourceTable;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 
@@ -27,7 +23,7 @@ pub enum DeadLetterStatus {
     /// Nobody has decided about it, and the service won't retry it.
     NeedsDecision,
     WillBeRetried,
-    /// A person has put it on hold, for good or until the next deploy.
+    /// A person has put it on hold.
     OnHold,
     /// A person has moved it out of its queue.
     Promoted,
@@ -36,6 +32,8 @@ pub enum DeadLetterStatus {
     Requeued,
     GivenUp,
 }
+
+pub const WEAK_HOLD: &str = "It is on hold, but a restart of the service can end that hold.";
 
 impl DeadLetter {
     /// Whether the service will or may requeue the message from this dead letter by itself.
@@ -46,25 +44,10 @@ impl DeadLetter {
         }
     }
 
-    /// Whether a person has left it to the next version of the service.
-    pub fn is_held_until_deploy(&self) -> bool {
+    /// Whether it has a hold that a start of the service can end, through its sweep or a campaign.
+    pub fn has_weak_hold(&self) -> bool {
         self.status == DeadLetterStatus::OnHold
             && self.disposition != Disposition::HOLD_INDEFINITELY
-    }
-
-    /// Whether the next ordinary deploy retries it, if it is held until then.
-    pub fn is_released_by_deploy(&self) -> bool {
-        let step = next_step(self.failure_reason, self.recovery_attempts);
-        self.next_recovery == NextRecovery::HeldUntilDeploy
-            && matches!(step, PolicyStep::Recover { .. })
-            && !self.shows_default_generation()
-    }
-
-    /// Whether it shows that its service has no generation of its own. An import can have the
-    /// default in any service (facts §15.5).
-    pub fn shows_default_generation(&self) -> bool {
-        let is_import = self.source_table.is(SourceTable::Broker);
-        !is_import && is_build(&self.generation) && is_default_generation(&self.generation)
     }
 
     /// When the service is due to retry it by itself, if it will.

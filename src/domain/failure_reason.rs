@@ -49,7 +49,12 @@ static NAMES: CodeNames = CodeNames {
         (28, "receptor-denied"),
         (29, "receptor-quarantined"),
         (30, "awaiting-stream-head"),
+        (31, "event-body-missing"),
         (32, "awaiting-predecessor"),
+        (33, "stream-version-conflict"),
+        (34, "derived-id-collision"),
+        (35, "security-context-required"),
+        (36, "serializer-registration-missing"),
         (99, "unknown"),
     ],
 };
@@ -58,7 +63,9 @@ numbered!(FailureReason, NAMES);
 
 impl FailureReason {
     /// Reasons for which the inbox refuses a message before it calls a receptor (facts §18.10).
-    pub const BEFORE_DISPATCH: [Self; 6] = [
+    pub const BEFORE_DISPATCH: [Self; 8] = [
+        Self::SECURITY_CONTEXT_REQUIRED,
+        Self::SERIALIZER_REGISTRATION_MISSING,
         Self::SECURITY_CONTEXT_FAILURE,
         Self::MIXED_STREAM_REFUSED,
         Self::STREAM_SEALED,
@@ -96,6 +103,8 @@ impl FailureReason {
     pub const BROKER_DEAD_LETTER: Self = Self(17);
     /// 18: the broker kept redelivering the message.
     pub const POISON_REDELIVERY_LOOP: Self = Self(18);
+    /// 20: the payload is larger than the service accepts.
+    pub const MESSAGE_PAYLOAD_TOO_LARGE: Self = Self(20);
     /// 22: an event and a command of one stream were stored together.
     pub const MIXED_STREAM_REFUSED: Self = Self(22);
     /// 23: the message could not be stored in the outbox.
@@ -115,8 +124,18 @@ impl FailureReason {
     pub const RECEPTOR_QUARANTINED: Self = Self(29);
     /// 30: no failure. The event waits for an earlier one of its stream to be stored.
     pub const AWAITING_STREAM_HEAD: Self = Self(30);
+    /// 31: the event of a projection item has lost its body.
+    pub const EVENT_BODY_MISSING: Self = Self(31);
     /// 32: no failure. The event waits for the one that its sender published before it.
     pub const AWAITING_PREDECESSOR: Self = Self(32);
+    /// 33: another writer appended to the stream first.
+    pub const STREAM_VERSION_CONFLICT: Self = Self(33);
+    /// 34: a different message already has this derived id.
+    pub const DERIVED_ID_COLLISION: Self = Self(34);
+    /// 35: the message has no security context, and the service requires one.
+    pub const SECURITY_CONTEXT_REQUIRED: Self = Self(35);
+    /// 36: the service's build doesn't know the message's type.
+    pub const SERIALIZER_REGISTRATION_MISSING: Self = Self(36);
     /// 99: the column's default, which usually means that the message never failed.
     pub const UNKNOWN: Self = Self(99);
 }
@@ -157,7 +176,7 @@ mod tests {
         for (number, kebab) in NAMES.entries {
             assert_eq!(kebab.parse(), Ok(FailureReason::from_i32(*number)));
         }
-        assert_eq!(NAMES.entries.len(), 32);
+        assert_eq!(NAMES.entries.len(), 37);
     }
 
     #[test]

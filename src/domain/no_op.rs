@@ -30,8 +30,6 @@ pub enum NoOp {
     HandedOver,
     /// This operator has put it on hold.
     HeldByOperator,
-    /// This operator has held it until the next deploy.
-    HeldUntilDeploy,
     NotHeld,
     /// This operator has parked it indefinitely.
     Parked,
@@ -92,7 +90,7 @@ impl NoOp {
             Self::GivenUpByService => "already given up by the service",
             Self::Requeued => "already requeued",
             Self::HandedOver => "already handed to the service",
-            Self::HeldByOperator | Self::HeldUntilDeploy => "already on hold",
+            Self::HeldByOperator => "already on hold",
             Self::NotHeld => "not held",
             Self::Parked => "already parked",
             Self::NotParked => "not parked",

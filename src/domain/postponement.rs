@@ -131,6 +131,7 @@ pub enum PostponementKind {
     /// A circuit breaker has parked it.
     Paused,
     Held,
+    /// A hold that the service ends when it starts. Only versions up to 0.11.0 made these.
     HeldUntilDeploy,
     /// It was moved out of its queue, and is to be replayed with others once the cause is fixed.
     Promoted,
@@ -170,8 +171,6 @@ pub enum ChangeEffect {
     RunAt(TimeBound),
     /// The same, but someone else's park stays, so that it needn't be spared.
     ParkUntil(TimeBound),
-    /// It holds a dead letter until the next deploy, which is less than any other hold does.
-    HoldUntilDeploy,
     Replay,
     /// A replay with `--include-postponed`, which takes holds only if `--status` names them.
     ReplayPostponed,
@@ -188,7 +187,6 @@ impl ChangeEffect {
         let kinds = PostponementKind::VARIANTS.iter().copied();
         kinds.filter(move |kind| match self {
             Self::ReplayPostponed => kind.is_lasting_hold(),
-            Self::HoldUntilDeploy if *kind == PostponementKind::HeldUntilDeploy => false,
             _ => !matches!(
                 kind.postponer(),
                 Postponer::Service | Postponer::CircuitBreaker

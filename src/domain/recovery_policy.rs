@@ -96,6 +96,10 @@ pub fn policy_for(reason: FailureReason) -> RecoveryPolicy {
         | FailureReason::MIXED_STREAM_REFUSED
         | FailureReason::STREAM_SEALED
         | FailureReason::STREAM_ARCHIVED
+        | FailureReason::MESSAGE_PAYLOAD_TOO_LARGE
+        | FailureReason::DERIVED_ID_COLLISION
+        | FailureReason::SECURITY_CONTEXT_REQUIRED
+        | FailureReason::SERIALIZER_REGISTRATION_MISSING
         | FailureReason::RECEPTOR_DENIED
         | FailureReason::RECEPTOR_QUARANTINED => (0, 0, RecoveryEndState::Held),
         FailureReason::OUTBOX_STORE_FAILED | FailureReason::INBOX_STORE_FAILED => {
@@ -258,11 +262,15 @@ mod tests {
             (27, (3, 1, Held)),
             (28, (0, 0, Held)),
             (29, (0, 0, Held)),
+            (20, (0, 0, Held)),
+            (34, (0, 0, Held)),
+            (35, (0, 0, Held)),
+            (36, (0, 0, Held)),
         ] {
             assert_eq!(policy_in_minutes(reason), expected, "{reason}");
         }
 
-        for reason in [0, 10, 11, 12, 13, 14, 15, 16, 19, 20, 21, 42, 99] {
+        for reason in [0, 10, 11, 12, 13, 14, 15, 16, 19, 21, 31, 33, 42, 99] {
             assert_eq!(policy_in_minutes(reason), (1, 60, Held), "{reason}");
         }
     }

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::change::ChangeAction;
 use super::failure_reason::FailureReason;
 use super::rejection::Rejection;
 use super::release::Rules;
@@ -26,6 +25,8 @@ pub const ALLOW_OUT_OF_ORDER: &str = "--allow-out-of-order";
 pub const ALLOW_UNKNOWN_ORDER: &str = "--allow-unknown-order";
 /// The flag that allows a run in which a part of the message or of its handling is lost.
 pub const ALLOW_LOSSY: &str = "--allow-lossy";
+/// The flag that allows a publish although the broker has rejected others.
+pub const ASSUME_BROKER_FIXED: &str = "--assume-broker-fixed";
 /// The flag that allows a second run of a message that must run at most once.
 pub const BREAK_AT_MOST_ONCE: &str = "--break-at-most-once";
 
@@ -104,6 +105,8 @@ pub struct RerunEvidence {
     pub unchecked: Vec<UncheckedGuard>,
     /// The reason of the message's dead letter, if it has one.
     pub failure_reason: Option<FailureReason>,
+    /// The service would give it up instead of sending it, because its id isn't a UUIDv7.
+    pub has_refused_id: bool,
 }
 
 /// A guard that can't judge a message, because this role may not read one of its tables.
@@ -182,9 +185,17 @@ pub enum LikelyLoss {
 }
 
 impl LikelyLoss {
+    /// The flag that accepts the risk.
+    pub fn flag(self) -> &'static str {
+        match self {
+            Self::Receptors => ALLOW_LOSSY,
+            Self::Publish(_) => ASSUME_BROKER_FIXED,
+        }
+    }
+
     /// Objects to the change, and names the way out. No summary suggests the flag by itself, because
-    /// it is rarely right, and accepts several losses at once.
-    pub fn objection(self, source: MessageSource<'_>, action: ChangeAction) -> Objection {
+    /// it is rarely right.
+    pub fn objection(self, source: MessageSource<'_>) -> Objection {
         match self {
             Self::Receptors => {
                 let (state, stop) = match source {
@@ -201,9 +212,13 @@ impl LikelyLoss {
                     .with_suggestion(None)
             }
             Self::Publish(rejection) => {
-                let message = rejection.explain_refusal(action);
-                Objection::unless(ALLOW_LOSSY, ObjectionCode::PublishesRejected, message)
-                    .with_suggestion(None)
+                let message = rejection.explain_refusal();
+                Objection::unless(
+                    ASSUME_BROKER_FIXED,
+                    ObjectionCode::PublishesRejected,
+                    message,
+                )
+                .with_suggestion(None)
             }
         }
     }
@@ -221,7 +236,7 @@ impl LikelyLoss {
                 (ObjectionCode::PublishesRejected, warning, warning)
             }
         };
-        Objection::unless(ALLOW_LOSSY, code, one).with_plural(many)
+        Objection::unless(self.flag(), code, one).with_plural(many)
     }
 }
 
@@ -297,6 +312,22 @@ pub fn objections(evidence: &RerunEvidence, route: RerunRoute) -> Vec<Objection>
     .flatten()
     .chain(unchecked.map(UncheckedGuard::objection))
     .collect()
+}
+
+/// Objects if the service refuses the message's own id, so that only a copy can run.
+pub fn object_to_id(evidence: &RerunEvidence, route: RerunRoute) -> Option<Objection> {
+    let problem = match evidence.failure_reason {
+        _ if route == RerunRoute::InPlace => return None,
+        Some(FailureReason::DERIVED_ID_COLLISION) => "A different message already has its id.",
+        _ if evidence.has_refused_id => "Its id isn't a UUIDv7, so the service would give it up.",
+        _ => return None,
+    };
+    let way_out = match evidence.table {
+        Some(WorkTable::Outbox) => "Use `dlq edit` to send a copy with a new id.",
+        _ => "Its sender has to send it again with a new id.",
+    };
+    let message = Sentences::from_iter([problem, way_out]);
+    Some(Objection::new(ObjectionCode::IdRefused, message))
 }
 
 /// Objects to restoring any data of a purged stream, even as a dead letter.

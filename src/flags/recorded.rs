@@ -6,30 +6,39 @@ use serde_json::{Map, Value};
 use crate::error::{Error, Result};
 
 /// Declares flags that each override an objection, with methods to list them and to restore them
-/// from the audit log.
+/// from the audit log. `..field: Group` includes the flags of another group.
 macro_rules! overrides {
     (
         $(#[$about:meta])*
-        pub struct $group:ident { $($(#[$help:meta])* $field:ident = $flag:literal,)+ }
+        pub struct $group:ident {
+            $($(#[$help:meta])* $field:ident = $flag:literal,)*
+            $(..$included:ident: $other:ty,)*
+        }
     ) => {
         #[derive(clap::Args, Clone, Copy, Debug, Default)]
         $(#[$about])*
         pub struct $group {
-            $($(#[$help])* #[arg(long = $flag)] pub $field: bool,)+
+            $($(#[$help])* #[arg(long = $flag)] pub $field: bool,)*
+            $(#[command(flatten)] pub $included: $other,)*
         }
 
         impl $group {
             /// Restores the flags of a planned operation. Flags missing from an older record are
             /// off.
             pub fn from_recorded(parameters: &serde_json::Value) -> Self {
-                let was_set = |flag| $crate::flags::recorded::was_given(parameters, flag);
-                Self { $($field: was_set(concat!("--", $flag)),)+ }
+                Self {
+                    $($field: $crate::flags::recorded::was_given(parameters, concat!("--", $flag)),)*
+                    $($included: <$other>::from_recorded(parameters),)*
+                }
             }
 
             /// The flags that are set.
             pub fn override_flags(self) -> Vec<&'static str> {
-                let flags = [$((self.$field, concat!("--", $flag)),)+];
-                flags.into_iter().filter_map(|(is_set, flag)| is_set.then_some(flag)).collect()
+                [
+                    $(Vec::from_iter(self.$field.then_some(concat!("--", $flag))),)*
+                    $(self.$included.override_flags(),)*
+                ]
+                .concat()
             }
         }
     };

@@ -25,8 +25,8 @@ pub const HELD_BY: Column = Column::new(
 
 pub const HELD_UNTIL: Column = Column::new(
     "held_until",
-    "deploy if it was held with `--until-deploy`, or infinity if it waits for a person; null \
-     unless the status is on-hold or promoted",
+    "deploy if a start of the service can end its hold, or infinity if it waits for a person; \
+     null unless the status is on-hold or promoted",
 );
 
 pub const REPLACED_BY: Column = Column::new(
@@ -46,7 +46,7 @@ pub fn next_at(letter: &DeadLetter) -> Option<Instant> {
 }
 
 pub fn held_until_cell(letter: &DeadLetter) -> Cell {
-    if letter.is_held_until_deploy() {
+    if letter.has_weak_hold() {
         return "deploy".into();
     }
     letter.status.is_postponed().then_some("infinity").into()

@@ -224,6 +224,7 @@ impl MessageDetails {
                     signature: row.error.as_deref().and_then(signature),
                     recovery_attempts: 0,
                     recovered_at: None,
+                    requeued_at: None,
                 })
             }
             EntryContent::DeadLetter(letter) => {
@@ -248,6 +249,7 @@ impl MessageDetails {
                     signature: letter.error_text.as_deref().and_then(signature),
                     recovery_attempts: letter.recovery_attempts,
                     recovered_at: letter.recovered_at,
+                    requeued_at: letter.last_recovery_at,
                 })
             }
         }

@@ -50,7 +50,7 @@ fn status(findings: &[Value], check: &str) -> String {
         .to_owned()
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_healthy_service_has_no_problem(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
 

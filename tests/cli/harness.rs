@@ -50,7 +50,7 @@ fn a_rule_for_any_era_runs_on_one_before_the_full_tier_and_each_era_gets_a_share
         }
     }
 
-    for era in ["era_0_1024", "era_0_2603", "era_0_4521", "era_stand_alone"] {
+    for era in ["era_0_1024", "era_0_2603", "era_0_4521", "era_0_8901"] {
         let share = chosen.iter().filter(|test| **test == era).count();
         assert!(share > chosen.len() / 8, "{era}: {share}");
     }

@@ -21,7 +21,7 @@ async fn seed_generation(db: &TestDatabase) {
     db.insert(DeadLetter::outbox().given_up()).await;
 }
 
-#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -48,7 +48,7 @@ async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_id_in_two_tables_keeps_the_error_of_each(db: TestDatabase) {
     let id = db.insert(Row::outbox().failed("not sent")).await;
     db.insert(Row::inbox().id(id).failed("not handled")).await;
@@ -184,7 +184,7 @@ async fn a_coalescing_row_waits_behind_nothing_and_a_leased_one_is_not_freed() {
     }
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
     seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
@@ -221,7 +221,7 @@ async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
     assert_eq!(worker.recover_due(10).await, []);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn give_up_settles_the_dead_letter(db: TestDatabase) {
     seed_generation(&db).await;
     let id = db.insert(Row::outbox()).await;
@@ -237,7 +237,7 @@ async fn give_up_settles_the_dead_letter(db: TestDatabase) {
     assert!(kept);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn let_service_recover_leaves_it_due_and_says_what_follows(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -268,7 +268,7 @@ async fn error_text(db: &TestDatabase, id: Uuid) -> Option<String> {
     .await
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_last_real_error_is_kept_exactly_once(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {
@@ -288,7 +288,7 @@ async fn the_last_real_error_is_kept_exactly_once(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_error_with_a_backslash_is_promoted_and_undone_unchanged(db: TestDatabase) {
     const WITH_BACKSLASH: &str = r"cannot open C:\temp\x.json";
 
@@ -320,7 +320,7 @@ async fn an_error_with_a_backslash_is_promoted_and_undone_unchanged(db: TestData
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDatabase) {
     seed_generation(&db).await;
 
@@ -331,7 +331,7 @@ async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDataba
              DEFAULT 1"
         }
         // These eras split the inbox, so the behaviour of 0.962.0 is impossible.
-        Era::V0_2603 | Era::V0_2624 | Era::V0_4521 | Era::StandAlone => return,
+        Era::V0_2603 | Era::V0_2624 | Era::V0_4521 | Era::StandAlone | Era::V0_8901 => return,
         _ => "ALTER TABLE wh_message_deduplication DROP COLUMN observation_count",
     })
     .await;
@@ -356,7 +356,7 @@ async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDataba
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_reason_is_that_of_the_row_unless_a_flag_sets_another(db: TestDatabase) {
     seed_generation(&db).await;
     let reason = async |row: Row, args: &[&str]| {
@@ -414,7 +414,7 @@ async fn the_reason_is_that_of_the_row_unless_a_flag_sets_another(db: TestDataba
     }
 }
 
-#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_filter_takes_only_attempted_messages_unless_it_asks_for_more(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;
@@ -456,7 +456,7 @@ async fn generation_of(db: &TestDatabase, id: Uuid) -> String {
     .await
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
     db.insert(DeadLetter::outbox().generation("0.9").at("0s"))
         .await;
@@ -477,7 +477,7 @@ async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
     run_change(&db, 2, &["promote", &text(id), "--generation", " "]);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_placeholder_is_never_taken_for_the_services_generation(db: TestDatabase) {
     let promote = async |by_id: bool| {
         let id = db.insert(Row::outbox().attempts(1)).await;
@@ -503,7 +503,7 @@ async fn a_placeholder_is_never_taken_for_the_services_generation(db: TestDataba
     assert_eq!(promote(true).await, "orders-7");
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: TestDatabase) {
     seed_generation(&db).await;
     let good = db.insert(Row::outbox()).await;
@@ -546,7 +546,7 @@ async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: Te
     );
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_row_is_recorded_as_it_was(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {
@@ -612,7 +612,7 @@ async fn a_shared_table_still_gives_the_services_own_generation(db: TestDatabase
     assert_eq!(generation_of(&db, id).await, "own");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
     seed_generation(&db).await;
     for table in WorkTable::ALL {
@@ -633,7 +633,7 @@ async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn no_earlier_dead_letter_brings_a_promoted_message_back(db: TestDatabase) {
     seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
@@ -660,7 +660,7 @@ async fn no_earlier_dead_letter_brings_a_promoted_message_back(db: TestDatabase)
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) {
     let mut screens = Screens::new();
     seed_generation(&db).await;

@@ -300,11 +300,12 @@ fn only_the_store_asks_what_the_catalog_has() {
 }
 
 /// The only statements that change rows in the service's tables.
-const CHANGES: [&str; 11] = [
+const CHANGES: [&str; 12] = [
     "service/writes/progress/write.sql",
     "service/writes/purges::ERASE",
     "service/writes/purges::ERASE_OLD_COPIES",
     "service/writes/recovery/keep_out_of_scan.sql",
+    "service/writes/recovery::END_HOLDS",
     "service/writes/rows/insert.sql",
     "service/writes/rows/insert_inbox.sql",
     "service/writes/rows/update.sql",

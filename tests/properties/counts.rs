@@ -114,7 +114,7 @@ fn assert_overview_agrees(db: &TestDatabase) {
 }
 
 // These eras differ in where they keep dead letters, the inbox and the bodies of events.
-#[suite::test(each_era(V0_962, V0_1024, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_4521, V0_8901))]
 async fn dead_letters_are_counted_alike(db: TestDatabase) {
     let mut runner = TestRunner::deterministic();
     for _ in 0..ROWS {

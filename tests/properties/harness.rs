@@ -9,7 +9,7 @@ use crate::support::living_service::LivingService;
 use crate::support::worker::{RowOutcome, Worker};
 
 /// After any step, a message is in a work table, is a dead letter, or is done.
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_worker_loses_no_message(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
@@ -53,7 +53,7 @@ async fn a_worker_loses_no_message(db: TestDatabase) {
 }
 
 /// Each row is older than those before it, so neither order is that of the times.
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_living_service_runs_a_stream_by_message_id_or_by_position(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
 

@@ -55,7 +55,7 @@ async fn every_kind_of_row_can_be_inserted(db: TestDatabase) {
     let message = Row::outbox()
         .stream(stream)
         .occurrence_of(schedule, 1)
-        .parked()
+        .scheduled_in("infinity")
         .leased_by(instance, "-1m")
         .column("published_at", "-infinity")
         .insert(&mut connection)

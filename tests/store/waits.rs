@@ -56,7 +56,7 @@ async fn insert_generated_rows(db: &TestDatabase) -> Vec<Uuid> {
             row = row.failed("System.TimeoutException");
         }
         row = match schedule {
-            Some("infinity") => row.parked(),
+            Some("infinity") => row.scheduled_in("infinity"),
             Some(time) => row.scheduled_in(time),
             None => row,
         };

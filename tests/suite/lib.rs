@@ -10,7 +10,7 @@ use syn::parse::Parser;
 use syn::{Error, ItemFn, Result};
 
 /// The eras of a test that lists none.
-const COMMON_ERAS: [&str; 4] = ["V0_1024", "V0_2603", "V0_4521", "StandAlone"];
+const COMMON_ERAS: [&str; 4] = ["V0_1024", "V0_2603", "V0_4521", "V0_8901"];
 
 /// The releases that most services run.
 const RECENT_ERAS: [&str; 2] = ["V0_4521", "V0_8901"];

@@ -1,5 +1,7 @@
 //! Runs a change as a script would, with a reason and without a prompt.
 
+use uuid::Uuid;
+
 use super::command::{Output, Whizbang};
 use super::database::TestDatabase;
 
@@ -60,4 +62,17 @@ pub fn make_change(db: &TestDatabase, args: &(impl Words + ?Sized)) -> String {
         .as_str()
         .unwrap()
         .to_owned()
+}
+
+/// Leaves a dead letter as `dlq hold --until-deploy` of whizbang 0.11.0 did.
+pub async fn hold_until_deploy(db: &TestDatabase, actor: &str, letter: Uuid) {
+    db.execute(&format!(
+        r#"UPDATE wh_dead_letters
+           SET recovery_status = 2, operator_disposition = 0, operator_actor = '{actor}',
+               operator_notes = concat_ws(E'\n', operator_notes,
+                   to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')
+                   || ' {actor}: hold: the order was cancelled')
+           WHERE '{letter}' IN (dead_letter_id, source_id)"#
+    ))
+    .await;
 }

@@ -71,6 +71,8 @@ pub struct Message {
     pub emitted_at: DateTime<Utc>,
     /// Whether the envelope has the sender's commit sequence.
     pub is_sequenced: bool,
+    /// Whether the envelope has the event's version at the sender, as from 0.8901 on.
+    pub is_versioned: bool,
     pub has_tenant: bool,
 }
 
@@ -93,6 +95,7 @@ impl Message {
             stream,
             number,
             is_sequenced: false,
+            is_versioned: false,
             has_tenant: true,
         }
     }
@@ -151,6 +154,9 @@ impl Message {
         envelope["h"][0]["md"] = json!({"AggregateId": self.stream});
         if self.is_sequenced {
             envelope["sseq"] = json!(self.number);
+        }
+        if self.is_versioned {
+            envelope["sver"] = json!(self.number);
         }
         if self.has_tenant {
             library::add_scope_to_hops(&mut envelope);
@@ -226,10 +232,17 @@ impl Message {
     /// claimed.
     pub fn inbox_row(&self) -> Row {
         let sequence = if self.is_sequenced { self.number } else { 0 };
+        let type_name = self.kind.type_name().split(',').next().unwrap();
+        let handler = format!("{}Handler", type_name.rsplit('.').next().unwrap());
         self.apply_to(Row::inbox())
+            .set("handler_name", json!(handler))
             .body(self.envelope())
             .unstored()
             .set("source_commit_sequence", json!(sequence))
+            .set(
+                "source_stream_version",
+                json!(self.is_versioned.then_some(self.number)),
+            )
     }
 
     /// Imports the message as if from a broker's dead-letter queue. Returns the dead letter's id.

@@ -9,8 +9,10 @@ use sqlx::postgres::PgConnection;
 use uuid::Uuid;
 
 use super::database::SCHEMA;
+use super::era::Era;
 use super::library::{self, OWN_ID, OWN_TIME, without_version};
 use super::stores;
+use super::test_run::TestRun;
 
 /// The work row status with the Stored and Failed bits set (facts §2).
 const STORED_AND_FAILED: i32 = 32_769;
@@ -149,8 +151,16 @@ impl Row {
         self.set("scheduled_for", json!(time(when)))
     }
 
+    /// Parks the row in the form that holds its stream in the test's era.
     pub fn parked(self) -> Self {
-        self.scheduled_in("infinity")
+        let needs_failed_bit = TestRun::current().era == Some(Era::V0_8901)
+            && matches!(self.tables[0], "wh_outbox" | "wh_inbox");
+        if needs_failed_bit {
+            self.set("status", json!(STORED_AND_FAILED))
+                .scheduled_in("9999-01-01T00:00:00Z")
+        } else {
+            self.scheduled_in("infinity")
+        }
     }
 
     /// Sets the creation time: created_at, received_at, dead_lettered_at or the table's equivalent.

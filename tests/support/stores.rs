@@ -4,7 +4,7 @@ use serde_json::{Map, Value, json};
 use sqlx::PgConnection;
 
 /// The columns that a store function fills, each with its field in the function's argument.
-const FIELDS: [(&str, &str); 16] = [
+const FIELDS: [(&str, &str); 17] = [
     ("message_id", "MessageId"),
     ("event_work_id", "EventWorkId"),
     ("stream_id", "StreamId"),
@@ -19,6 +19,7 @@ const FIELDS: [(&str, &str); 16] = [
     ("priority", "Priority"),
     ("source_service_id", "SourceServiceId"),
     ("source_commit_sequence", "SourceCommitSequence"),
+    ("source_stream_version", "SourceStreamVersion"),
     ("perspective_name", "PerspectiveName"),
     ("event_id", "EventId"),
 ];

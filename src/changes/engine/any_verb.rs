@@ -76,6 +76,7 @@ pub trait AnyVerb {
     fn parameters(&self) -> Value;
     fn default_chunk_size(&self, capabilities: &Capabilities) -> u32;
     fn supports_concurrency(&self) -> bool;
+    fn take_overtaken(&self) -> Vec<Uuid>;
 
     /// Plans a batch without taking locks.
     fn preview<'a>(
@@ -116,6 +117,10 @@ impl<V: Verb> AnyVerb for V {
 
     fn supports_concurrency(&self) -> bool {
         Verb::supports_concurrency(self)
+    }
+
+    fn take_overtaken(&self) -> Vec<Uuid> {
+        Verb::take_overtaken(self)
     }
 
     fn preview<'a>(

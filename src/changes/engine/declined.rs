@@ -104,7 +104,7 @@ impl ChangeRun<'_> {
 }
 
 async fn hold(context: &mut Context<'_>, ids: Vec<Uuid>, flags: &ChangeArgs) -> Result<Conclusion> {
-    let verb = HoldVerb::indefinite(NoteAuthor::with_reason(context)?);
+    let verb = HoldVerb::new(NoteAuthor::with_reason(context)?);
     let items = SelectedItems::from_ids(ids);
     let flags = ChangeArgs {
         yes: true,

@@ -113,6 +113,10 @@ impl AnyVerb for GuardedVerb<'_> {
         self.verb.default_chunk_size(capabilities)
     }
 
+    fn take_overtaken(&self) -> Vec<Uuid> {
+        self.verb.take_overtaken()
+    }
+
     fn supports_concurrency(&self) -> bool {
         self.verb.supports_concurrency()
     }

@@ -35,6 +35,7 @@ mod listed_bodies;
 pub mod locks;
 pub mod one_step;
 pub mod outcome;
+pub mod overtaken;
 mod plan;
 mod precedence;
 pub mod preview;
@@ -333,7 +334,10 @@ impl<'a> ChangeRun<'a> {
     async fn ask_and_apply(&mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         let consent = match self.obtain_consent(context).await? {
             ControlFlow::Continue(consent) => consent,
-            ControlFlow::Break(conclusion) => return Ok(conclusion),
+            ControlFlow::Break(conclusion) => {
+                self.offer_to_withhold(context).await?;
+                return Ok(conclusion);
+            }
         };
 
         if declined::ask_to_hold(context, &consent)? {
@@ -343,9 +347,24 @@ impl<'a> ChangeRun<'a> {
         }
     }
 
-    /// Applies the change in one transaction if possible, and otherwise as a stored plan.
     async fn apply(&mut self, context: &mut Context<'_>, consent: &Consent) -> Result<Conclusion> {
         self.ensure_reason(context)?;
+        let conclusion = self.apply_to_items(context, consent).await?;
+        if self.flags.yes || consent.previewed.is_some() {
+            let ids = self.verb.take_overtaken();
+            overtaken::withhold(context, &ids, &self.spec, conclusion.operation_id).await;
+        } else {
+            self.offer_to_withhold(context).await?;
+        }
+        Ok(conclusion)
+    }
+
+    /// Applies the change in one transaction if possible, and otherwise as a stored plan.
+    async fn apply_to_items(
+        &mut self,
+        context: &mut Context<'_>,
+        consent: &Consent,
+    ) -> Result<Conclusion> {
         self.foreseen_skips = self.foresee_skips(context, consent).await?;
         self.foreseen_skips.explain(context.console);
         if self.foreseen_skips.are_all {

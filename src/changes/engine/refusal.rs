@@ -32,7 +32,7 @@ pub(super) fn suggest_explanation(context: &mut Context<'_>, outcomes: &[ItemOut
 /// Returns the dead letter outside the change that the item would overtake, with the steps.
 fn explain_overtaking(item: &ItemOutcome) -> Option<(Uuid, Vec<NextStep>)> {
     let mut objections = item.objections.iter().filter(|it| !it.is_consequence());
-    let earlier = objections.find(|it| it.lapses_with.is_some())?.overtaken?;
+    let earlier = objections.find_map(|it| it.overtaken)?;
     let stream = item.target.as_ref()?.stream_id?;
 
     // The earlier one may be promoted, which a filter has to say. One on hold is left out.

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
-use crate::changes::verbs::dead_letters::hold::HoldOptions;
 use crate::changes::verbs::work_rows::park::ParkOptions;
 use crate::changes::verbs::work_rows::retry::RetryOptions;
 use crate::domain::change::{ChangeAction, ItemTarget};
@@ -51,8 +50,7 @@ impl StoredPlan {
                 let effect = at.to_bound().map(ChangeEffect::RunAt);
                 effect.or(Some(ChangeEffect::Override))
             }
-            Hold if !parse_options::<HoldOptions>(parameters)?.until_deploy => None,
-            Hold => Some(ChangeEffect::HoldUntilDeploy),
+            Hold => None,
             _ => Some(ChangeEffect::Override),
         };
 

@@ -8,13 +8,12 @@ use serde_json::Value;
 use super::dead_letters::give_up::{GiveUpVerb, excludes_handed_over};
 use super::dead_letters::hold::HoldVerb;
 use super::dead_letters::note::{NoteOptions, NoteVerb};
-use super::dead_letters::purge::{OwnerGuard, PurgeVerb};
+use super::dead_letters::purge::PurgeVerb;
 use super::dead_letters::restore::RestoreVerb;
 use super::dead_letters::sweep::SweepVerb;
 use super::dead_letters::unhold::UnholdVerb;
-use super::dead_letters::{DispositionGuard, NoteAuthor, release_cohort, retry_by_service};
+use super::dead_letters::{NoteAuthor, release_cohort, retry_by_service};
 use super::erase_stream::EraseStreamVerb;
-use super::guards::handover::HandoverGuard;
 use super::resolve_finding::ResolveFindingVerb;
 use super::work_rows::park::{ParkOptions, ParkVerb, ResetFlag};
 use super::work_rows::promote::PromoteVerb;
@@ -24,6 +23,7 @@ use super::work_rows::unpark::UnparkVerb;
 use super::{import, replay, undo};
 use crate::changes::ConfiguredGuards;
 use crate::changes::engine::any_verb::AnyVerb;
+use crate::changes::verbs::guards::flags::{DispositionGuard, HandoverGuard, OwnerGuard};
 use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::verbs::work_rows::trial::Trial;
@@ -152,10 +152,8 @@ fn dead_letter_verb(
 
     Ok(match action {
         ChangeAction::Hold => Box::new(HoldVerb {
-            options: parse_options(parameters)?,
             guard,
-            handover,
-            author,
+            ..HoldVerb::new(author)
         }),
         ChangeAction::Unhold => Box::new(UnholdVerb {
             releaser,

@@ -14,6 +14,7 @@ const OVERRIDES: &[&str] = &[
     "allow-out-of-order",
     "allow-unknown-order",
     "allow-unknown-schema",
+    "assume-broker-fixed",
     "assume-own",
     "break-at-most-once",
     "break-glass",

@@ -5,7 +5,7 @@ use clap::Args;
 use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::give_up::GiveUpVerb;
-use crate::changes::verbs::dead_letters::purge::OwnerGuard;
+use crate::changes::verbs::guards::flags::OwnerGuard;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFilterArgs;

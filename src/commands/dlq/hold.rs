@@ -3,9 +3,9 @@
 use clap::Args;
 
 use crate::changes::selection::SelectionArgs;
-use crate::changes::verbs::dead_letters::hold::{HoldOptions, HoldVerb};
-use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
-use crate::changes::verbs::guards::handover::HandoverGuard;
+use crate::changes::verbs::dead_letters::NoteAuthor;
+use crate::changes::verbs::dead_letters::hold::HoldVerb;
+use crate::changes::verbs::guards::flags::DispositionGuard;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFilterArgs;
@@ -14,16 +14,10 @@ use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 pub struct DlqHoldArgs {
-    // Must come before the flattened flags, whose help heading carries over to later fields.
-    /// Hold them only until a deploy changes the service's generation
-    #[arg(long)]
-    until_deploy: bool,
     #[command(flatten)]
     selection: SelectionArgs<DeadLetterFilterArgs>,
     #[command(flatten)]
     guard: DispositionGuard,
-    #[command(flatten)]
-    handover: HandoverGuard,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -32,12 +26,8 @@ impl DlqHoldArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let author = NoteAuthor::with_reason(context)?;
         let verb = HoldVerb {
-            options: HoldOptions {
-                until_deploy: self.until_deploy,
-            },
             guard: self.guard,
-            handover: self.handover,
-            author,
+            ..HoldVerb::new(author)
         };
 
         self.selection.run(context, &verb, &self.change).await

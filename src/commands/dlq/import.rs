@@ -5,7 +5,7 @@ use serde_json::json;
 
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::verbs::dead_letters::NoteAuthor;
-use crate::changes::verbs::guards::rerun::RerunGuard;
+use crate::changes::verbs::guards::flags::RerunGuard;
 use crate::changes::verbs::import::validate::check_values;
 use crate::changes::verbs::import::{ImportVerb, file, scan};
 use crate::changes::{self, SelectedItems};

@@ -11,7 +11,7 @@ use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::selection::PostponedArgs;
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::release_cohort::{CohortOptions, ReleaseCohortVerb};
-use crate::changes::verbs::guards::handover::HandoverGuard;
+use crate::changes::verbs::guards::flags::HandoverGuard;
 use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
@@ -70,7 +70,7 @@ impl DlqReleaseCohortArgs {
         let has_order = cohort.iter().any(|member| member.shares_stream);
         let stagger = match self.stagger {
             Some(stagger) => stagger,
-            None if has_order && !self.handover.allow_out_of_order => Duration::ZERO,
+            None if has_order && !self.handover.rerun.allow_out_of_order => Duration::ZERO,
             None => DEFAULT_STAGGER,
         };
 

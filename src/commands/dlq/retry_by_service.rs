@@ -5,9 +5,9 @@ use std::cell::Cell;
 use clap::Args;
 
 use crate::changes::selection::SelectionArgs;
+use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::retry_by_service::RetryByServiceVerb;
-use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
-use crate::changes::verbs::guards::handover::HandoverGuard;
+use crate::changes::verbs::guards::flags::{DispositionGuard, HandoverGuard};
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFilterArgs;

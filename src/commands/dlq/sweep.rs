@@ -9,7 +9,7 @@ use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::selection::{ItemFilter, PostponedArgs};
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::sweep::{SweepOptions, SweepVerb};
-use crate::changes::verbs::guards::handover::HandoverGuard;
+use crate::changes::verbs::guards::flags::HandoverGuard;
 use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::postponement::ChangeEffect;

@@ -3,9 +3,9 @@
 use clap::Args;
 
 use crate::changes::selection::SelectionArgs;
+use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::unhold::UnholdVerb;
-use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
-use crate::changes::verbs::guards::handover::HandoverGuard;
+use crate::changes::verbs::guards::flags::{DispositionGuard, HandoverGuard};
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFilterArgs;

@@ -5,7 +5,7 @@ use crate::base::ids::IdSpace;
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::dead_letter_status::DeadLetterStatus;
+use crate::domain::dead_letter_status::{DeadLetterStatus, WEAK_HOLD};
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::error_text::describe_earlier_loss;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
@@ -188,10 +188,9 @@ fn dead_letter_place(letter: &DeadLetter, service: &str, layout: &Layout) -> Pla
                 format!("The service will retry it {when}."),
             )
         }
-        DeadLetterStatus::OnHold if letter.is_held_until_deploy() => (
-            PlaceUrgency::Failed,
-            "It is on hold until the next deploy.".to_owned(),
-        ),
+        DeadLetterStatus::OnHold if letter.has_weak_hold() => {
+            (PlaceUrgency::Failed, WEAK_HOLD.to_owned())
+        }
         DeadLetterStatus::OnHold => (
             PlaceUrgency::Failed,
             "It is on hold until someone replays it or gives it up.".to_owned(),

@@ -14,6 +14,7 @@ use crate::changes::engine::any_verb::BatchTerms;
 use crate::changes::engine::bulk::pace::{BulkPace, PaceArgs};
 use crate::changes::engine::bulk::{self, PlanOptions};
 use crate::changes::engine::interference::{self, Baseline, GuardedVerb};
+use crate::changes::engine::overtaken;
 use crate::changes::engine::preview::Preview;
 use crate::changes::engine::stored_plan::StoredPlan;
 use crate::changes::report::preview_screen::PreviewScreen;
@@ -211,6 +212,7 @@ impl OperationApplyArgs {
             bulk::RunReporting::default(),
         )
         .await?;
+        overtaken::withhold(context, &verb.take_overtaken(), spec, Some(self.id)).await;
         if spec.action == ChangeAction::Replay {
             warn_about_left_behind(context, &conclusion).await;
         }

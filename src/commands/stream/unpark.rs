@@ -9,7 +9,7 @@ use super::park::resolve_stream;
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::selection::PostponedArgs;
-use crate::changes::verbs::guards::rerun::RerunGuard;
+use crate::changes::verbs::guards::flags::RerunGuard;
 use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
 use crate::changes::verbs::work_rows::retention::RetentionFlag;

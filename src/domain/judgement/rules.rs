@@ -139,7 +139,9 @@ impl FailureCase<'_> {
 }
 
 /// Failure reasons that blame the message itself (facts §2).
-const UNREADABLE_REASONS: [Reason; 8] = [
+const UNREADABLE_REASONS: [Reason; 10] = [
+    Reason::MESSAGE_PAYLOAD_TOO_LARGE,
+    Reason::DERIVED_ID_COLLISION,
     Reason::SERIALIZATION_ERROR,
     Reason::VALIDATION_ERROR,
     Reason::EMPTY_STREAM_ID,
@@ -222,12 +224,13 @@ fn check_duplicate(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdic
     ))
 }
 
-/// This failure's reason code is not known (facts §2), so only the error text decides.
+/// Before 0.8901.0 this failure has no reason code (facts §2), so the error text counts too.
 fn check_event_body_missing(
     case: &FailureCase<'_>,
     _: JudgementLimits,
 ) -> Option<(Verdict, String)> {
-    if !case.error?.contains("EventBodyMissing")
+    if case.reason != Some(Reason::EVENT_BODY_MISSING)
+        && !case.error?.contains("EventBodyMissing")
         && case.find_phrase(phrases::BODY_MISSING).is_none()
     {
         return None;
@@ -270,9 +273,20 @@ fn check_declined(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict
 }
 
 fn check_needs_repair(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
-    if let Some(reason @ (Reason::RECEPTOR_DENIED | Reason::RECEPTOR_QUARANTINED)) = case.reason {
-        let why = "a permission check denied this message, and will deny it again until the \
-                   permission or rule changes";
+    let why = match case.reason {
+        Some(Reason::RECEPTOR_DENIED | Reason::RECEPTOR_QUARANTINED) => Some(
+            "a permission check denied this message, and will deny it again until the permission \
+             or rule changes",
+        ),
+        Some(Reason::SECURITY_CONTEXT_REQUIRED) => {
+            Some("the service requires a security context, and this message has none")
+        }
+        Some(Reason::SERIALIZER_REGISTRATION_MISSING) => {
+            Some("the service can't read this type until a build that registers it is deployed")
+        }
+        _ => None,
+    };
+    if let Some((reason, why)) = case.reason.zip(why) {
         return Some((Verdict::Page, format!("{reason}: {why}")));
     }
 

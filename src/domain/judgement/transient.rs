@@ -4,7 +4,8 @@ use super::{FailureCase, phrases};
 use crate::domain::error_text::claims_during_outage;
 use crate::domain::failure_reason::FailureReason as Reason;
 
-const TRANSIENT_REASONS: [Reason; 3] = [
+const TRANSIENT_REASONS: [Reason; 4] = [
+    Reason::STREAM_VERSION_CONFLICT,
     Reason::TRANSPORT_NOT_READY,
     Reason::TRANSPORT_EXCEPTION,
     Reason::THROTTLED,

@@ -83,6 +83,8 @@ pub enum ObjectionCode {
     FlagsLost,
     #[strum(message = "Messages behind them can't be promoted, and would run without them.")]
     FollowerStays,
+    #[strum(message = "The service refuses their ids, so only copies with new ids can run.")]
+    IdRefused,
     #[strum(message = "They belong to another service.")]
     Foreign,
     #[strum(message = "They were given up.")]

@@ -95,15 +95,6 @@ impl Objection {
         }
     }
 
-    /// Whether it is about an unknown order or a damaging retry, which are hazards only if the
-    /// change is what makes the message run.
-    pub fn is_about_retry(&self) -> bool {
-        matches!(
-            self.code,
-            ObjectionCode::OrderUnknown | ObjectionCode::LossyRecovery
-        )
-    }
-
     pub fn can_be_confirmed(&self) -> bool {
         self.narrow_flag.is_some()
     }

@@ -5,9 +5,9 @@ mod way_back;
 use uuid::Uuid;
 
 pub use self::way_back::{ParkedLane, ParkedRejection, RejectedMessages, TrialMessage};
-use super::change::ChangeAction;
 use super::error_text::LASTING_REJECTION;
 use crate::base::sentences::Sentences;
+use crate::domain::rerun::ASSUME_BROKER_FIXED;
 use crate::invocation::suggest::command;
 
 /// The alarm.
@@ -108,18 +108,13 @@ pub struct Rejection {
 impl Rejection {
     /// Waiting for this message to be sent is no way out, because it may have to follow the refused
     /// one, or be that one.
-    pub fn explain_refusal(self, action: ChangeAction) -> String {
+    pub fn explain_refusal(self) -> String {
         let id = self.message_id;
         let missing = self.fault.what_to_restore();
-        let way_out = match action {
-            ChangeAction::Replay => "repeat the replay with `--table outbox --allow-lossy`",
-            _ => "repeat the command with `--allow-lossy`",
-        };
         let refusal = format!(
             "The error of message {id} shows that RabbitMQ has rejected publishes, so the service \
-             could delete messages as sent. Once you have restored {missing}, {way_out}. That flag \
-             also accepts the loss of a message's tenant, kind or event flags, and in the inbox, \
-             that of its receptors."
+             could delete messages as sent. Once you have restored {missing}, repeat the command \
+             with `{ASSUME_BROKER_FIXED}`."
         );
         if !self.is_old_park {
             return refusal;

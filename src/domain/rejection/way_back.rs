@@ -20,7 +20,7 @@ use crate::invocation::suggest::{SuggestedCommand, command};
 /// The most ids that a step lists. Sending a trial again has no limit, because it must be complete.
 const MAX_LISTED_IDS: usize = 40;
 /// No row shows the order of a command, and waiting would only make it later.
-const REPLAY_FLAGS: &str = "--table outbox --allow-lossy --allow-unknown-order";
+const REPLAY_FLAGS: &str = "--table outbox --assume-broker-fixed --allow-unknown-order";
 
 /// A parked outbox row whose error shows a rejection, or that a trial has parked behind itself.
 #[derive(Clone, Debug)]
@@ -293,11 +293,11 @@ impl RejectedMessages {
         // The filter would also match what is parked later, which the trial doesn't cover.
         let mut steps = if others.is_empty() && self.unparked_error.is_none() {
             let filter = command!(
-                "unpark --table outbox --error-matches '{LASTING_REJECTION}' --allow-lossy{others_flag}"
+                "unpark --table outbox --error-matches '{LASTING_REJECTION}' --assume-broker-fixed{others_flag}"
             );
             vec![(filter, "send the rest")]
         } else if let Some(park) = whole_park {
-            let undo = command!("undo {park} --allow-lossy{others_flag}");
+            let undo = command!("undo {park} --assume-broker-fixed{others_flag}");
             vec![(undo, "send the rest (this skips what has been sent)")]
         } else {
             let first = unpark(&rest[..MAX_LISTED_IDS]);
@@ -314,17 +314,21 @@ impl RejectedMessages {
 
     /// The steps for a row that someone may want to keep waiting after the fix.
     fn send_after_asking(&self, row: &ParkedRejection, lane: &ParkedLane) -> Vec<Step> {
+        let overtakes = match lane.withheld_letter_id {
+            Some(_) => " --allow-out-of-order",
+            None => "",
+        };
         let send = |condition: &str| {
             let mut steps = Vec::from_iter(self.send_trial_again());
             steps.push(
                 if self.has_current_trial() && self.find_untried(&[(row, lane)]).is_empty() {
                     let length = counted(lane.length, "message", "messages");
                     (
-                        unpark(&[row]),
+                        unpark_with(&[row], overtakes),
                         format!("if it has arrived, send up to {length}{condition}"),
                     )
                 } else {
-                    let trial = command!("unpark {} --trial", row.message_id);
+                    let trial = command!("unpark {} --trial{overtakes}", row.message_id);
                     (trial, format!("after the fix, send a trial{condition}"))
                 },
             );
@@ -356,13 +360,15 @@ fn after_dead_letters(lanes: &[&ParkedLane], mut steps: Vec<Step>) -> Vec<Step> 
     let ids = join_ids(letters.iter().copied().take(MAX_LISTED_IDS));
     let replay = command!("replay {ids} {REPLAY_FLAGS}");
     if letters.len() > MAX_LISTED_IDS {
-        let purpose = "after the fix, replay these, check that they arrive, and come back here";
+        let purpose = "after the fix, replay these even if their order is unknown, check that they \
+                       arrive, and come back here";
         return vec![(replay, purpose.to_owned())];
     }
 
     let receivers = name_receivers(lanes.iter().flat_map(|lane| &lane.dead_letter_destinations));
     let purpose = format!(
-        "after the fix, replay these first, and go on only when all have arrived at {receivers}"
+        "after the fix, replay these first even if their order is unknown, and go on only when all \
+         have arrived at {receivers}"
     );
     steps.insert(0, (replay, purpose));
     steps
@@ -377,9 +383,13 @@ fn name_receivers<'d>(destinations: impl Iterator<Item = &'d String>) -> String 
 }
 
 fn unpark(rows: &[&ParkedRejection]) -> SuggestedCommand {
+    unpark_with(rows, "")
+}
+
+fn unpark_with(rows: &[&ParkedRejection], flags: &str) -> SuggestedCommand {
     let ids = join_ids(rows.iter().map(|row| row.message_id));
     command!(
-        "unpark {ids} --table outbox --allow-lossy{}",
+        "unpark {ids} --table outbox --assume-broker-fixed{flags}{}",
         flag_for_others(rows)
     )
 }

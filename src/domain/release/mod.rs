@@ -65,6 +65,8 @@ const V0_958: Rules = Rules {
     clears_finished_rewinds: false,
     sweeps_exhausted_inbox_rows: false,
     stalls_sagas: false,
+    marks_holds: false,
+    gives_up_other_ids: false,
 };
 
 const V0_1024: Rules = Rules {
@@ -118,6 +120,8 @@ const V0_8901: Rules = Rules {
     lends_failed_bit: true,
     claims_by_position: true,
     stalls_sagas: true,
+    marks_holds: true,
+    gives_up_other_ids: true,
     ..STAND_ALONE
 };
 
@@ -178,6 +182,11 @@ pub struct Rules {
     /// Whether a saga that its watchdog gives up on is stalled, and an abandoned one has ended
     /// (facts §1.15).
     pub stalls_sagas: bool,
+    /// Whether a dead letter has `held_by_operator`, which a hold needs to outlast the restore of an
+    /// archive (facts §3.1).
+    pub marks_holds: bool,
+    /// Whether the recovery gives up an outbox message whose id isn't a UUIDv7 (facts §3.4).
+    pub gives_up_other_ids: bool,
 }
 
 /// The rules of the oldest release.

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
+use super::origin::Origin;
 use super::placement::{StreamPlacement, TailReason};
 use crate::base::instant::Instant;
 
@@ -24,19 +25,15 @@ pub struct ReceivedEvent {
     /// When the event first arrived. That is unknown once it has been requeued, or if the service
     /// dead-lettered it.
     pub first_arrival: Option<Instant>,
-    /// The service that sent the event, and its commit sequence there.
-    pub origin: Option<(String, i64)>,
+    pub origin: Option<Origin>,
 }
 
 impl ReceivedEvent {
     /// Whether this event belongs after `other`, by the best evidence that both have.
     fn follows(&self, other: &Self) -> Option<bool> {
-        if let (Some((sender, sequence)), Some((other_sender, other_sequence))) =
-            (&self.origin, &other.origin)
-            && sender.eq_ignore_ascii_case(other_sender)
-            && sequence != other_sequence
-        {
-            return Some(sequence > other_sequence);
+        let origins = self.origin.as_ref().zip(other.origin.as_ref());
+        if let Some(follows) = origins.and_then(|(origin, other)| origin.follows(other)) {
+            return Some(follows);
         }
         if let (Some(at), Some(other_at)) = (self.first_arrival, other.first_arrival) {
             return Some((at, self.message_id) > (other_at, other.message_id));
@@ -106,10 +103,6 @@ impl ArrivalGap {
 
     pub fn has_followers(self) -> bool {
         self.before.is_some()
-    }
-
-    pub fn has_neighbours(self) -> bool {
-        self.after.is_some() || self.before.is_some()
     }
 
     /// Whether the message would precede an earlier event if it got its first arrival time back.
@@ -208,7 +201,7 @@ mod tests {
 
     fn sent(number: u128, sequence: i64, first_arrival: Option<i64>) -> ReceivedEvent {
         ReceivedEvent {
-            origin: Some(("billing".to_owned(), sequence)),
+            origin: Origin::new(Some("billing"), None, Some(sequence)),
             ..event(number, first_arrival)
         }
     }

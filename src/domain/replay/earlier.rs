@@ -1,10 +1,11 @@
 //! Checks whether a requeued message would overtake earlier messages of its stream that are still
 //! dead letters.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
+use super::origin::Origin;
 use crate::base::instant::Instant;
 use crate::base::sentences::Sentences;
 use crate::domain::objection::{Objection, ObjectionCode};
@@ -34,8 +35,7 @@ pub struct StreamDeadLetter {
     pub emitted_at: Option<Instant>,
     /// The version of the message's event in the event store.
     pub version: Option<i32>,
-    /// The service that sent a received message, and its commit sequence there.
-    pub origin: Option<(String, i64)>,
+    pub origin: Option<Origin>,
     /// When the message entered its queue, if whizbang promoted it.
     pub first_arrival: Option<Instant>,
     /// The position that orders it among the outbox messages that were stored at the same time.
@@ -55,11 +55,6 @@ impl StreamDeadLetter {
     /// Commands in the inbox neither block nor wait, so they have no order.
     fn is_ordered(&self) -> bool {
         self.queue.table != WorkTable::Inbox || self.is_event == Some(true)
-    }
-
-    /// The service that sent a received message.
-    fn sender(&self) -> Option<&str> {
-        self.origin.as_ref().map(|(service, _)| service.as_str())
     }
 
     /// Whether this message has to run before `later` can be requeued.
@@ -100,6 +95,8 @@ pub struct DeadLetterQueues {
     queues: Vec<Vec<StreamDeadLetter>>,
     /// The queue of each dead letter, and its index there.
     locations: BTreeMap<Uuid, (usize, usize)>,
+    /// Those that newer messages have overtaken. They can't go in order, so none waits for them.
+    pub overtaken: BTreeSet<Uuid>,
 }
 
 impl DeadLetterQueues {
@@ -141,6 +138,19 @@ impl DeadLetterQueues {
         self.locations.get(&dead_letter_id).map(|&(_, index)| index)
     }
 
+    /// Lists the open dead letters that precede one of `ids`, except those of projections. A
+    /// projection rewinds for a late event, so that is never too late.
+    pub fn list_ahead_of(&self, ids: &BTreeSet<Uuid>) -> Vec<Uuid> {
+        let ahead = self.queues.iter().flat_map(|queue| {
+            let last = queue
+                .iter()
+                .rposition(|it| ids.contains(&it.dead_letter_id));
+            &queue[..last.unwrap_or(0)]
+        });
+        let open = ahead.filter(|it| it.is_open && it.queue.table != WorkTable::Perspective);
+        open.map(|it| it.dead_letter_id).collect()
+    }
+
     /// Objects if the message would overtake an earlier one.
     ///
     /// The objection no longer applies if the change also requeues the nearest earlier message,
@@ -152,6 +162,7 @@ impl DeadLetterQueues {
         let letter = &self.queues[queue][index];
         let earlier = self.queues[queue][..index]
             .iter()
+            .filter(|other| !self.overtaken.contains(&other.dead_letter_id))
             .filter(|other| other.must_precede(letter, requeue));
         let nearest = earlier.clone().next_back()?;
 
@@ -189,6 +200,8 @@ impl DeadLetterQueues {
                 format!("The service can't be relied on to requeue that one first. {remedy}");
             let about_many = if is_staggered {
                 "The service may requeue them before earlier messages. Pass `--stagger 0s`."
+            } else if letter.queue.table == WorkTable::Inbox {
+                "The service has to requeue earlier messages first. Replay these afterwards."
             } else {
                 "The service may requeue them before earlier messages. Use `replay` instead."
             };
@@ -230,6 +243,19 @@ pub fn follower_objection(earlier: Uuid) -> Objection {
         .with_lapse_on(earlier)
 }
 
+/// Objects to sending an outbox row before these dead letters of its stream, if there are any.
+pub fn unsent_letters_objection(letters: &[Uuid]) -> Option<Objection> {
+    let mut objection = earlier_letter_objection(*letters.first()?)
+        .with_plural("They would overtake dead letters of their streams. First replay those, which `dlq list --table outbox` shows.");
+    let ids = Vec::from_iter(letters.iter().map(Uuid::to_string)).join(" ");
+    let them = if letters.len() == 1 { "it" } else { "them" };
+    objection.about_one.push(format!(
+        "First run {}, or give {them} up.",
+        command!("replay {ids}")
+    ));
+    Some(objection)
+}
+
 fn earlier_letter_objection(earlier: Uuid) -> Objection {
     let message = format!(
         "It could run before an earlier message of its stream, which is still dead letter \
@@ -245,16 +271,18 @@ fn earlier_letter_objection(earlier: Uuid) -> Objection {
 /// those whose place is unknown.
 fn sort_queue(letters: &mut Vec<StreamDeadLetter>) {
     let are_all_stored = letters.iter().all(|letter| letter.version.is_some());
-    let has_one_origin = letters
-        .iter()
-        .all(|letter| letter.origin.is_some() && letter.sender() == letters[0].sender());
+    let first_origin = letters[0].origin.as_ref();
+    let have_one_sequence = letters.iter().all(|letter| {
+        let origins = letter.origin.as_ref().zip(first_origin);
+        origins.is_some_and(|(it, first)| it.has_same_sender(first) && it.sequence.is_some())
+    });
     let are_all_ranked = letters.iter().all(|letter| letter.emission_rank.is_some());
     let were_all_promoted = letters.iter().all(|letter| letter.first_arrival.is_some());
 
-    if has_one_origin && !are_all_stored {
+    if have_one_sequence && !are_all_stored {
         letters.sort_by_key(|letter| {
-            let commit_sequence = letter.origin.as_ref().map(|&(_, sequence)| sequence);
-            (commit_sequence, letter.emission_rank, letter.message_id)
+            let sequence = letter.origin.as_ref().and_then(|origin| origin.sequence);
+            (sequence, letter.emission_rank, letter.message_id)
         });
     } else if were_all_promoted && !are_all_ranked {
         letters.sort_by_key(|letter| {
@@ -353,7 +381,7 @@ mod tests {
     #[test]
     fn the_sequence_of_one_sender_orders_events_until_all_are_stored() {
         let sent = |number, sequence| StreamDeadLetter {
-            origin: Some(("a".to_owned(), sequence)),
+            origin: Origin::new(Some("a"), None, Some(sequence)),
             ..received(number, true)
         };
         assert_eq!(

@@ -16,7 +16,7 @@ pub struct ReplayFacts {
     pub choice: DeadLetterChoice,
     /// The target table, or `None` if the source table is unknown.
     pub table: Option<WorkTable>,
-    /// The service does the replay, because only it can fully restore an inbox message
+    /// The service does the replay, because only it can fully restore this inbox message
     /// (facts §3.6).
     pub is_delegated_to_service: bool,
     /// The dead letter is closed, and the operator wants its message to be sent again.
@@ -104,6 +104,10 @@ pub struct ReplayDetails {
     /// The body includes the message's hops, which give its scope, source and priority
     /// (facts §3.6).
     pub has_hops: bool,
+    /// It comes from the broker, and so lacks the metadata that the service derives from a payload.
+    pub lacks_metadata: bool,
+    /// It lacks its metadata, and its payload has protected members.
+    pub lacks_data_subjects: bool,
     /// A recovery of this dead letter was started before, whether or not it finished.
     pub recovery_was_tried: bool,
     /// The number of redeliveries, if the schema counts them (facts §1.12).

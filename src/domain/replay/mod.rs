@@ -9,6 +9,7 @@ pub mod facts;
 pub mod late_types;
 pub mod objections;
 pub mod order;
+pub mod origin;
 pub mod ownership;
 pub mod placement;
 pub mod restore;

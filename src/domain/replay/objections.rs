@@ -7,7 +7,7 @@ use super::facts::{DeadLetterBody, ReplayFacts};
 use super::order::LaterMessages;
 use super::ownership::DeadLetterOwner;
 use super::placement::{StreamPlacement, TailReason};
-use super::restore::{ColumnRestoration, EVENT_FLAGS};
+use super::restore::{ColumnRestoration, DERIVED_METADATA, EVENT_FLAGS};
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::domain::dead_letter::DeadLetter;
@@ -505,6 +505,11 @@ fn lost_column_objection(column: &str) -> Objection {
             ObjectionCode::FlagsLost,
             "It may be an ephemeral or collective event, but would be stored permanently as an \
              ordinary one.",
+        ),
+        DERIVED_METADATA => (
+            ObjectionCode::Lossy,
+            "It would be stored without its superseding key, time to live or data subjects, which \
+             only a running service can derive.",
         ),
         _ => (
             ObjectionCode::Lossy,

@@ -22,6 +22,8 @@ pub struct OwnershipEvidence {
     pub unreadable_services: Vec<String>,
     /// Schemas that have the same dead letter, unrecovered.
     pub schemas_with_copy: Vec<String>,
+    /// No other service writes its table, and all other schemas are known to have no copy of it.
+    pub is_only_here: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
@@ -78,6 +80,15 @@ impl OwnershipEvidence {
             self.traces_here.as_slice(),
             self.services_with_traces.as_slice(),
         ) {
+            // A copy that another service has recovered and deleted still leaves traces there.
+            (here, elsewhere)
+                if self.is_only_here && (!here.is_empty() || elsewhere.is_empty()) =>
+            {
+                (
+                    DeadLetterOwner::Own,
+                    "only this service's table has it".to_owned(),
+                )
+            }
             (_, []) if !self.unreadable_services.is_empty() => (
                 DeadLetterOwner::Unknown,
                 format!(

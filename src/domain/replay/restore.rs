@@ -19,6 +19,13 @@ pub struct ColumnRestoration {
 /// stored, for example as an ephemeral one (facts §4).
 pub const EVENT_FLAGS: &str = "event_flags";
 
+/// The name for the metadata that the service derives from an event's payload: its superseding key,
+/// its time to live, and the data subjects by which an erasure finds its stream (facts §3.5).
+pub const DERIVED_METADATA: &str = "derived_metadata";
+
+/// The flags of ephemeral and superseding events.
+const FLAGS_WITH_METADATA: i32 = 8 | 128;
+
 /// Columns that get the values of a new message if they cannot be restored.
 pub const DEFAULTED_COLUMNS: [&str; 4] = ["status", "created_at", "flags", "priority"];
 
@@ -101,6 +108,12 @@ pub fn plan_restoration(facts: &ReplayFacts, columns: LaterColumns) -> ColumnRes
         if will_be_stored {
             lost.push(EVENT_FLAGS);
         }
+    }
+
+    let flags = facts.typical_columns.flags.unwrap_or_default();
+    let needs_metadata = details.lacks_metadata && flags & FLAGS_WITH_METADATA != 0;
+    if will_be_stored && (needs_metadata || details.lacks_data_subjects) {
+        lost.push(DERIVED_METADATA);
     }
 
     if is_unstored {

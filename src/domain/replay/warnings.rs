@@ -42,6 +42,7 @@ pub fn warnings(
     warnings.extend(changed_position_warning(facts));
 
     match facts.table {
+        Some(WorkTable::Outbox) if rules.release.gives_up_other_ids => {}
         Some(WorkTable::Outbox) => warnings.extend(unpublishable_id_warning(facts)),
         Some(WorkTable::Inbox) => warnings.extend(missing_stream_warning(facts, rules)),
         Some(WorkTable::Perspective) => warnings.extend(projection_warnings(details)),

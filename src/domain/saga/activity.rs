@@ -39,6 +39,8 @@ pub struct SagaMessage {
     pub signature: Option<ErrorSignature>,
     pub recovery_attempts: i32,
     pub recovered_at: Option<Instant>,
+    /// When it was last requeued from this dead letter, which may never be closed.
+    pub requeued_at: Option<Instant>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -226,7 +228,7 @@ impl SagaActivity {
         let recoveries = self
             .messages
             .iter()
-            .filter_map(|message| message.recovered_at);
+            .filter_map(|message| message.recovered_at.max(message.requeued_at));
         let latest = recoveries.chain(self.last_release).max()?;
 
         (latest.saturating_add(period) > now).then(|| {

@@ -98,9 +98,10 @@ pub struct MessageSaga {
 /// The sagas of one message.
 #[derive(Clone, Debug, Default)]
 pub struct MessageSagas {
+    /// The configured ones, and any of the library's that has ended.
     pub configured: Vec<MessageSaga>,
     pub compensation: Option<RecordedCompensation>,
-    /// Warnings about the library's sagas that are not configured, which never cause a refusal.
+    /// Warnings about the library's sagas that are stalled or can't be read.
     pub warnings: Vec<Warning>,
 }
 
@@ -196,7 +197,7 @@ impl MessageSaga {
                     .with_plural("The compensations of their sagas have failed, so they may be refunds.")
             }
             Ok(SagaStatus::Failed) => closed(
-                "has failed, so running it could repeat a refund or redo an undone step",
+                "has ended without success, so running it could repeat a refund or redo an undone step",
             )
             .with_plural(
                 "Their sagas have ended, so running them could repeat refunds or redo undone steps.",

@@ -174,32 +174,16 @@ pub fn suggest_held_list(totals: &DeadLetterVitals) -> SuggestedCommand {
     command!("dlq list --status {}", Vec::from_iter(names).join(","))
 }
 
-/// Says how many holds last until a deploy, and how many of those it won't release.
-pub fn describe_holds_until_deploy(totals: &DeadLetterVitals) -> Vec<String> {
-    let count = totals.held_until_deploy_count();
-    if count == 0 {
-        return Vec::new();
-    }
-
-    let staying = match totals.held_beyond_deploy_count() {
-        0 => None,
-        _ if count == 1 => Some("it".to_owned()),
-        staying if staying == count => Some("them".to_owned()),
-        staying => Some(format!("{staying} of them")),
-    };
-    let caveat = staying.map(|them| {
-        if totals.held_beyond_upgrade_count() == totals.held_beyond_deploy_count() {
-            format!("A deploy won't release {them}. Use `replay` after the fix.")
-        } else {
-            format!("An ordinary deploy won't release {them}. Use `replay` after the fix.")
-        }
-    });
-    let holds = counted(count, "hold is", "holds are");
-    let sentences = [
-        Some(format!("{holds} meant to last until the next deploy.")),
-        caveat,
-    ];
-    sentences.into_iter().flatten().collect()
+/// Says how many holds a start of the service can end, if any.
+pub fn describe_weak_holds(totals: &DeadLetterVitals) -> Option<String> {
+    let count = totals.weak_hold_count();
+    (count > 0).then(|| {
+        format!(
+            "A restart of the service can end {}. See {}.",
+            counted(count, "hold", "holds"),
+            command!("doctor")
+        )
+    })
 }
 
 pub fn describe_postponed_sagas(vitals: &ServiceVitals) -> Option<String> {

@@ -390,7 +390,7 @@ async fn hold_dead_letters(
     author: NoteAuthor,
     parent: &OperationSpec,
 ) -> Result<()> {
-    let hold = HoldVerb::indefinite(author);
+    let hold = HoldVerb::new(author);
     held.add(context, &hold, &pending.dead_letter_ids, parent)
         .await
 }

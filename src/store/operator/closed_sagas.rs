@@ -10,7 +10,7 @@ use crate::base::ids::parse_uuid;
 use crate::base::sentences::as_sentence;
 use crate::domain::objection::Warning;
 use crate::domain::saga::closed::{MessageIdentity, MessageSaga, MessageSagas};
-use crate::domain::saga::library::{ABANDONED, STALLED, is_rolled_back};
+use crate::domain::saga::library::{ABANDONED, STALLED};
 use crate::domain::saga::{Saga, SagaDefinition, SagaMessageMatch, SagaStatus};
 use crate::error::{Error, Result};
 use crate::store::postgres::read::ReadTx;
@@ -123,9 +123,8 @@ pub async fn find_states(
 
     if lookup.include_library {
         for (id, stream) in with_streams(messages) {
-            if let Some(warning) = library_warning(&owners, &lookup.configured, stream) {
-                sagas_by_id.entry(id).or_default().warnings.push(warning);
-            }
+            let sagas = sagas_by_id.entry(id).or_default();
+            add_library_saga(sagas, &owners, &lookup.configured, stream);
         }
     }
 
@@ -232,16 +231,17 @@ async fn fetch_library_owners(
     }))
 }
 
-/// Builds a warning if the stream's saga has ended or was abandoned, unless it is configured.
-fn library_warning(
+/// Adds what matters about the library's saga of a stream, unless that is configured.
+fn add_library_saga(
+    sagas: &mut MessageSagas,
     owners: &Result<SagaOwners>,
     configured: &[&SagaDefinition],
     stream: Uuid,
-) -> Option<Warning> {
+) {
     let owner = match owners {
-        Ok(owners) => owners.get(&stream)?,
+        Ok(owners) => owners.get(&stream),
         Err(error) => {
-            return Some(Warning::new(
+            return sagas.warnings.push(Warning::new(
                 format!(
                     "It may belong to a saga that has ended. {}",
                     as_sentence(&error.message_with_causes())
@@ -250,45 +250,44 @@ fn library_warning(
             ));
         }
     };
-    let OwningSaga { name, saga_id, .. } = owner;
+    let Some(OwningSaga {
+        name,
+        saga_id,
+        state: Some(state),
+        ..
+    }) = owner
+    else {
+        return;
+    };
     if configured.iter().any(|definition| definition.name == *name) {
-        return None;
+        return;
     }
 
-    let state = owner.state.as_deref()?;
-    if state == ABANDONED {
-        return Some(Warning::new(
+    let definition = SagaDefinition::for_library(name.clone());
+    if definition.terminal.contains(state) {
+        let status = if definition.succeeded.contains(state) {
+            SagaStatus::Succeeded
+        } else if definition.inconclusive.contains(state) {
+            SagaStatus::Ended
+        } else {
+            SagaStatus::Failed
+        };
+        sagas.configured.push(MessageSaga {
+            saga: name.clone(),
+            saga_id: saga_id.clone(),
+            status: Ok(status),
+        });
+    } else if state == ABANDONED {
+        sagas.warnings.push(Warning::new(
             format!("Its saga ({name} {saga_id}) was abandoned, and must be re-driven to finish."),
             "Their sagas were abandoned, and must be re-driven to finish.",
         ));
-    }
-    if state == STALLED {
-        return Some(Warning::new(
+    } else if state == STALLED {
+        sagas.warnings.push(Warning::new(
             format!("Its saga ({name} {saga_id}) has stalled, and must be re-driven to finish."),
             "Their sagas have stalled, and must be re-driven to finish.",
         ));
     }
-    if is_rolled_back(Some(state)) {
-        return Some(Warning::new(
-            format!(
-                "Its saga ({name} {saga_id}) was rolled back, so this may redo work that was \
-                 undone."
-            ),
-            "Their sagas were rolled back, so this may redo work that was undone.",
-        ));
-    }
-
-    let terminal_states = SagaDefinition::for_library(name.clone()).terminal;
-    if !terminal_states.iter().any(|terminal| terminal == state) {
-        return None;
-    }
-    Some(Warning::new(
-        format!(
-            "Its saga ({name} {saga_id}) has already ended as {state}, and no longer expects this \
-             message."
-        ),
-        "Their sagas have already ended, and no longer expect them.",
-    ))
 }
 
 async fn fetch_texts_at_path(

@@ -244,7 +244,7 @@ async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
     let earlier = |table: &str| {
         format!(
             "UPDATE {table} SET scheduled_for = scheduled_for - interval '2 hours' \
-             WHERE scheduled_for < 'infinity';"
+             WHERE scheduled_for < '9000-01-01';"
         )
     };
 

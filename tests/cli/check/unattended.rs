@@ -12,7 +12,7 @@ fn overview(db: &TestDatabase) -> Whizbang {
     Whizbang::new(db).args(["overview"])
 }
 
-#[suite::test(quick, each_era(V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_4521, V0_8901))]
 async fn a_retry_that_has_been_due_for_a_day_needs_attention(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
@@ -23,7 +23,7 @@ async fn a_retry_that_has_been_due_for_a_day_needs_attention(db: TestDatabase) {
     let held = db.insert(letter().on_hold()).await.to_string();
     Whizbang::new(&db)
         .args(["dlq", "unhold", &held, "--yes", "--reason", "r"])
-        .args(["--include-postponed", "--allow-lossy"])
+        .args(["--include-postponed", "--assume-broker-fixed"])
         .run()
         .expect_status(0);
     assert_eq!(run_check(&db, &["overdue-retries"]).status, 0);
@@ -40,7 +40,7 @@ async fn a_retry_that_has_been_due_for_a_day_needs_attention(db: TestDatabase) {
     let found = Whizbang::new(&db).args(["find", &overdue]).run();
     found.assert_stdout_contains("overdue");
     let retry = Whizbang::new(&db).args(["dlq", "retry-by-service", &overdue]);
-    let preview = retry.args(["--dry-run", "--allow-lossy"]).run();
+    let preview = retry.args(["--dry-run", "--assume-broker-fixed"]).run();
     assert!(format!("{preview:?}").contains("due for 5d"), "{preview:?}");
 }
 

@@ -53,7 +53,7 @@ fn doctor_finding(output: &Output) -> Option<Value> {
         .find(|it| it["check"] == "max-attempts")
 }
 
-#[suite::test(quick, each_era(V0_1024, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_1024, V0_4521, V0_8901))]
 async fn a_row_that_is_retried_past_the_limit_ends_every_forecast_of_its_table(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;

@@ -436,8 +436,8 @@ async fn a_change_whose_commit_is_lost_asks_the_server_for_its_outcome(db: TestD
         .await;
     output.assert_stderr_contains(&format!("whizbang audit show {operation}"));
 
-    let parked: String = db.scalar("SELECT scheduled_for::text FROM wh_outbox").await;
-    assert_eq!(parked, "infinity");
+    let is_parked = "SELECT scheduled_for > '9000-01-01' FROM wh_outbox";
+    assert!(db.scalar::<bool>(is_parked).await);
 }
 
 #[suite::test(full, any_era)]

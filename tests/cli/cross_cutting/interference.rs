@@ -103,7 +103,7 @@ async fn a_row_that_is_parked_during_the_prompt_stays_parked() {
         let change = change.replace("ID", &id.to_string());
         confirm_after(&db, &change, &format!("park {id}")).expect_status(6);
 
-        let parked = "SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'";
+        let parked = "SELECT count(*) FROM wh_outbox WHERE scheduled_for > '9000-01-01'";
         assert_eq!(db.scalar::<i64>(parked).await, 1, "{change}");
     }
 }

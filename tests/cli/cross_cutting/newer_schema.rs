@@ -221,14 +221,6 @@ async fn insert_stream(db: &TestDatabase, head: Row) -> String {
     head.to_string()
 }
 
-#[suite::test(era(V0_8901))]
-async fn a_hold_does_not_promise_to_outlast_the_restore_of_an_archive(db: TestDatabase) {
-    let letter = DeadLetter::outbox_since_0_2624().column("failure_reason", 27);
-    let letter = db.insert(letter).await.to_string();
-
-    Screens::new().add(&change(&db, &["dlq", "hold", &letter]).run());
-}
-
 #[suite::test(era(StandAlone))]
 async fn a_trial_row_that_is_refused_disproves_nothing(db: TestDatabase) {
     db.execute("ALTER TABLE wh_perspective_events ADD COLUMN lane int NOT NULL")

@@ -34,7 +34,7 @@ fn production_command(db: &TestDatabase) -> Whizbang {
 }
 
 async fn count_parked(db: &TestDatabase) -> i64 {
-    db.scalar("SELECT count(*) FROM orders_svc.wh_outbox WHERE scheduled_for = 'infinity'")
+    db.scalar("SELECT count(*) FROM orders_svc.wh_outbox WHERE scheduled_for > '9000-01-01'")
         .await
 }
 

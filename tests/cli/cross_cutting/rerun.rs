@@ -396,7 +396,7 @@ async fn lateness_is_judged_by_version(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn undoing_a_promote_needs_a_flag_once_its_followers_have_run(db: TestDatabase) {
     // These messages are commands, so the event store has no evidence of their order.
     let stream = Uuid::now_v7();
@@ -423,7 +423,7 @@ async fn undoing_a_promote_needs_a_flag_once_its_followers_have_run(db: TestData
     expect_done(&db, &["undo", &promoted, OUT_OF_ORDER]);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn undoing_the_promote_of_a_late_item_flags_the_rewind(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let first = db.insert(Row::stored_event(stream, 1)).await;
@@ -499,7 +499,7 @@ async fn an_inbox_row_past_the_cap_is_parked_only_with_a_reset(db: TestDatabase)
     );
     db.execute("SELECT perform_maintenance()").await;
     assert_eq!(
-        db.scalar::<i64>("SELECT count(*) FROM wh_inbox_state WHERE scheduled_for = 'infinity'")
+        db.scalar::<i64>("SELECT count(*) FROM wh_inbox_state WHERE scheduled_for > '9000-01-01'")
             .await,
         2
     );

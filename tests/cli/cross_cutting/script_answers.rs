@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::support::change::{change, run_change};
+use crate::support::change::{change, hold_until_deploy, run_change};
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -26,7 +26,8 @@ async fn insert_many(db: &TestDatabase, count: usize) {
     db.execute(&format!(
         "INSERT INTO wh_dead_letters
          SELECT (jsonb_populate_record(d, jsonb_build_object('dead_letter_id', gen_random_uuid(),
-           'source_id', gen_random_uuid(), 'message_type', 'Shop.Type' || n))).*
+           'source_id', overlay(gen_random_uuid()::text PLACING '7' FROM 15),
+           'message_type', 'Shop.Type' || n))).*
          FROM wh_dead_letters AS d, generate_series(2, {count}) AS n"
     ))
     .await;
@@ -45,9 +46,9 @@ async fn a_hold_says_whose_it_is_and_when_it_ends(db: TestDatabase) {
     let promoted = db
         .insert(Row::outbox().failed("boom").scheduled_in("5m"))
         .await;
+    hold_until_deploy(&db, "bob", until_deploy).await;
     for line in [
         format!("dlq hold {held} --actor ann"),
-        format!("dlq hold {until_deploy} --until-deploy --actor bob"),
         format!("promote {promoted} --generation 1 --actor cy"),
     ] {
         run_change(&db, &line).expect_status(0);

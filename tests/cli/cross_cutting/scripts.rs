@@ -23,7 +23,7 @@ sla = "1h"
 
 [[invariant]]
 name = "parked"
-query = "SELECT message_id AS saga_id FROM orders_svc.wh_outbox WHERE scheduled_for = 'infinity'"
+query = "SELECT message_id AS saga_id FROM orders_svc.wh_outbox WHERE scheduled_for > '9000-01-01'"
 "#;
 
 fn whizbang(db: &TestDatabase, line: &str) -> Whizbang {

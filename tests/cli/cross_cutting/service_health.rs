@@ -407,7 +407,7 @@ async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
     as_role(&["check", "roles"]).expect_status(3);
 }
 
-#[suite::test(each_era(V0_4521, StandAlone))]
+#[suite::test(each_era(V0_4521, V0_8901))]
 async fn a_rewinds_first_time_counts_only_if_the_service_clears_it(db: TestDatabase) {
     db.insert(Row::cursor(Uuid::now_v7(), None).status(34))
         .await;
@@ -423,7 +423,7 @@ async fn a_rewinds_first_time_counts_only_if_the_service_clears_it(db: TestDatab
 
     assert_eq!(
         is_overdue("rewind_first_flagged_at").await,
-        db.era() == Era::StandAlone
+        db.era() == Era::V0_8901
     );
     assert!(is_overdue("rewind_flagged_at").await);
 }

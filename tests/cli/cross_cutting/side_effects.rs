@@ -190,7 +190,7 @@ fn functions_finding(db: &TestDatabase, service: &str) -> Value {
         .clone()
 }
 
-#[suite::test(each_era(V0_1024, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_1024, V0_4521, V0_8901))]
 async fn a_change_in_a_renamed_schema_leaves_the_live_one_alone(db: TestDatabase) {
     let mut screens = Screens::new();
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;

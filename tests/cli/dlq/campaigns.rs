@@ -37,7 +37,7 @@ async fn a_cohort_is_labelled_with_its_most_common_error(db: TestDatabase) {
     assert_eq!(report.json()["data"][0]["error"], "Order 18 timed out");
 }
 
-#[suite::test(quick, each_era(V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_2603, V0_4521, V0_8901))]
 async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
     let mut screens = Screens::new();
     let probe = db.insert(held_dead_letter()).await;
@@ -103,7 +103,7 @@ async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
     assert_eq!(released["running"], true, "some are still held");
 }
 
-#[suite::test(quick, any_era(V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, any_era(V0_2603, V0_4521, V0_8901))]
 async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
     for _ in 0..3 {
         db.insert(held_dead_letter()).await;
@@ -148,7 +148,7 @@ async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
     unknown.assert_stderr_contains("dlq campaigns");
 }
 
-#[suite::test(any_era(V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_2603, V0_4521, V0_8901))]
 async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
     let mut screens = Screens::new();
     let schedule = db.insert(Row::schedule(1)).await;

@@ -699,23 +699,25 @@ async fn the_copy_keeps_its_place_if_the_followers_return_later(db: TestDatabase
     let stream = Uuid::now_v7();
     let mut rows = Vec::new();
     for step in 1..=3 {
-        let row = Row::outbox().stream(stream).body(json!({"step": step}));
+        let row = Row::outbox()
+            .stream(stream)
+            .body(json!({"p": {"step": step}}));
         rows.push(db.insert(row).await.to_string());
     }
     let promote = Whizbang::new(&db).args("promote --generation 1 --reason r --yes".split(' '));
     promote.args(&rows).run().expect_status(0);
 
-    let body = r#"{"step": 1, "fixed": true}"#;
+    let body = r#"{"p": {"step": 1, "fixed": true}}"#;
     edit_from_stdin(&db, rows[0].parse().unwrap(), body, &[OUT_OF_ORDER]).expect_status(0);
     let replay = Whizbang::new(&db).args(["replay", OUT_OF_ORDER, "--reason", "r", "--yes"]);
     replay.args(&rows[1..]).run().expect_status(0);
 
     // Older workers sort by id, and the claim by time.
     let mut orders = vec!["message_id", "created_at, message_id"];
-    orders.extend((db.era() == Era::StandAlone).then_some("emission_position"));
+    orders.extend((db.era() >= Era::StandAlone).then_some("emission_position"));
     for order in orders {
         let steps = format!(
-            "SELECT array_agg((event_data ->> 'step')::int ORDER BY {order}) FROM wh_outbox"
+            "SELECT array_agg((event_data #>> '{{p,step}}')::int ORDER BY {order}) FROM wh_outbox"
         );
         assert_eq!(db.scalar::<Vec<i32>>(&steps).await, [1, 2, 3], "{order}");
     }

@@ -330,7 +330,7 @@ async fn the_largest_groups_come_first_and_the_rest_is_counted(db: TestDatabase)
         .expect_status(4);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn groups_of_several_services_stay_apart(db: TestDatabase) {
     add_billing_service(&db).await;
     db.insert(DeadLetter::outbox().error(&timeout_error(1)))

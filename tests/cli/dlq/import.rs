@@ -44,7 +44,7 @@ fn import(db: &TestDatabase, lines: &str, args: &[&str]) -> Output {
 
 #[suite::test(each_era)]
 async fn csv_round_trips_exactly(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::V0_2603]);
+    let mut screens = Screens::changing_in(&[Era::V0_2603, Era::V0_8901]);
     insert_dead_letters(&db).await;
     let before = db.checksum_wh_tables().await;
     let csv = export_as(&db, "csv");
@@ -737,4 +737,49 @@ async fn csv_has_no_formula_and_every_apostrophe_survives(db: TestDatabase) {
         import(&db, &file, &["--as-they-were", "--allow-lossy", "--yes"]).expect_status(0);
         assert_eq!(db.checksum_wh_tables().await, before, "{file}");
     }
+}
+
+#[suite::test(quick, era(V0_8901))]
+async fn an_older_export_gets_the_new_columns_and_a_new_one_keeps_them(db: TestDatabase) {
+    let letter = DeadLetter::outbox_without_stream().needs_decision();
+    let letter = letter.column("failure_count", 3);
+    db.insert(letter.column("held_by_operator", true)).await;
+    let new = export(&db);
+    let mut older: Value = serde_json::from_str(&new).unwrap();
+    for column in ["failure_count", "last_failed_at", "held_by_operator"] {
+        older.as_object_mut().unwrap().remove(column).unwrap();
+    }
+
+    for (line, expected) in [(new, "(3,t)"), (older.to_string(), "(1,f)")] {
+        delete_dead_letters(&db).await;
+        import(&db, &line, &["--as-they-were", "--yes"]).expect_status(0);
+
+        let columns = "SELECT (failure_count, held_by_operator)::text FROM wh_dead_letters";
+        assert_eq!(db.scalar::<String>(columns).await, expected);
+    }
+}
+
+#[suite::test(each_era(V0_4521, V0_8901))]
+async fn the_recovered_dead_letters_of_one_message_stay_closed(db: TestDatabase) {
+    let message = Uuid::now_v7();
+    for age in ["-2h", "-1h"] {
+        let letter = DeadLetter::outbox_without_stream().source(message);
+        db.insert(letter.at(age)).await;
+    }
+    db.execute(
+        "UPDATE wh_dead_letters SET recovery_status = 3, recovered_at = now(),
+             last_recovery_at = now()",
+    )
+    .await;
+    let before = db.checksum_wh_tables().await;
+    let ids: Vec<String> = db
+        .scalar("SELECT array_agg(dead_letter_id::text) FROM wh_dead_letters")
+        .await;
+    let export = Whizbang::new(&db).args(["dlq", "export"]).args(ids);
+    let lines = export.run().expect_status(0).stdout;
+    delete_dead_letters(&db).await;
+
+    import(&db, &lines, &["--yes"]).expect_status(0);
+
+    assert_eq!(db.checksum_wh_tables().await, before);
 }

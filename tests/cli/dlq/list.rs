@@ -207,7 +207,7 @@ async fn a_page_ends_with_a_cursor_that_leads_to_the_next(db: TestDatabase) {
     dlq_list(&db, &["--after", "nonsense"]).expect_status(2);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn oldest_first_reverses_the_list(db: TestDatabase) {
     let mut screens = Screens::new();
     add_billing_service(&db).await;
@@ -532,7 +532,7 @@ async fn the_list_takes_eight_round_trips_at_most(db: TestDatabase) {
     assert!((1..=8).contains(&trips), "{trips} round trips");
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn several_services_are_merged_newest_first(db: TestDatabase) {
     add_billing_service(&db).await;
     let shared = db.era() == Era::V0_962;

@@ -294,6 +294,8 @@ async fn purging_a_possibly_foreign_dead_letter_needs_a_flag(db: TestDatabase) {
     add_billing_service(&db).await;
     db.insert(finished_dead_letter(DeadLetter::outbox(), 4, ""))
         .await;
+    db.execute("INSERT INTO billing_svc.wh_dead_letters TABLE wh_dead_letters")
+        .await;
     let our_schema = ["--schema", "orders_svc"];
 
     assert!(

@@ -64,7 +64,7 @@ fn list(db: &TestDatabase, status: &str) -> Vec<Uuid> {
         .collect()
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_replaced_dead_letter_counts_as_closed(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = Message::events();
@@ -119,7 +119,7 @@ async fn a_replaced_dead_letter_never_runs_its_message_again(db: TestDatabase) {
     assert_eq!(run_change(&db, replay).json()["summary"]["done"], 0);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_replaced_dead_letter_does_not_hide_that_its_message_ran(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [first, second] = Message::events();
@@ -155,7 +155,7 @@ async fn show_says_what_became_of_the_newer_dead_letter(db: TestDatabase) {
     show(&deaths);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_replaced_dead_letter_that_an_operator_holds_again_is_on_hold(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = Message::events();
@@ -174,7 +174,7 @@ async fn a_replaced_dead_letter_that_an_operator_holds_again_is_on_hold(db: Test
     assert_eq!(list(&db, "on-hold"), [replaced]);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn giving_up_a_replaced_dead_letter_warns_only_if_the_newer_one_stays(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = Message::events();

@@ -194,7 +194,7 @@ async fn show_says_which_ids_are_unknown_and_does_the_rest(db: TestDatabase) {
     run(&db, &["dlq", "show", "nonsense"]).expect_status(2);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn copies_in_other_schemas_are_named(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::V0_1024, Era::V0_4521]);
     let id = db.insert(DeadLetter::outbox()).await.to_string();

@@ -40,7 +40,7 @@ fn select(db: &TestDatabase, status: &str) -> BTreeSet<String> {
     output.stdout.lines().map(str::to_owned).collect()
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn filters_counts_and_metrics_agree_with_the_status_field(db: TestDatabase) {
     insert_grid(&db).await;
     let all = "--status open,closed";
@@ -110,7 +110,7 @@ async fn filters_counts_and_metrics_agree_with_the_status_field(db: TestDatabase
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn each_status_follows_from_the_stored_columns(db: TestDatabase) {
     insert_grid(&db).await;
     let follows_message = db.era() >= Era::V0_2624;

@@ -11,7 +11,7 @@ fn refusal_code(db: &TestDatabase, message: Uuid) -> Option<String> {
     preview.json()["data"][0]["code"].as_str().map(Into::into)
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn followers_can_prove_only_that_it_is_late(db: TestDatabase) {
     let head = insert_failing(&db, 1, 1).await;
     for number in 2..=8 {
@@ -30,7 +30,7 @@ async fn followers_can_prove_only_that_it_is_late(db: TestDatabase) {
     assert_eq!(refusal_code(&db, head).unwrap(), "out-of-order");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_lone_command_is_refused_on_a_services_own_schema(db: TestDatabase) {
     let message = insert_failing(&db, 1, 1).await;
     change(&db, &format!("promote {message}")).expect_status(0);

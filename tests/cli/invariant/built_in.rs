@@ -530,7 +530,7 @@ async fn built_in_invariants_know_their_eras(db: TestDatabase) {
         .collect();
 
     let expected: &[&str] = match db.era() {
-        Era::V0_2603 | Era::V0_2624 | Era::V0_4521 | Era::StandAlone => {
+        Era::V0_2603 | Era::V0_2624 | Era::V0_4521 | Era::StandAlone | Era::V0_8901 => {
             &["dead-letter-in-two-places"]
         }
         _ => &["inbox-without-state", "dead-letter-in-two-places"],

@@ -46,7 +46,7 @@ async fn run_service(db: &TestDatabase) -> Vec<i64> {
     .await
 }
 
-#[suite::test(quick, each_era(V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_4521, V0_8901))]
 async fn a_replayed_event_is_stored_before_those_that_wait(db: TestDatabase) {
     let events = sequenced_events();
     for event in &events {
@@ -65,7 +65,7 @@ async fn a_replayed_event_is_stored_before_those_that_wait(db: TestDatabase) {
     assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn imported_events_go_between_those_that_wait(db: TestDatabase) {
     let import = BrokerImport {
         has_session: true,
@@ -86,7 +86,7 @@ async fn imported_events_go_between_those_that_wait(db: TestDatabase) {
     assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_replay_never_gives_an_event_the_age_at_which_it_is_deleted(db: TestDatabase) {
     let [first, second, ..] = sequenced_events();
     for event in [&first, &second] {
@@ -104,7 +104,7 @@ async fn a_replay_never_gives_an_event_the_age_at_which_it_is_deleted(db: TestDa
     assert_eq!(run_service(&db).await, [1]);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn an_old_event_keeps_its_place_when_it_is_unparked(db: TestDatabase) {
     let events = sequenced_events();
     for event in &events {
@@ -123,7 +123,7 @@ async fn an_old_event_keeps_its_place_when_it_is_unparked(db: TestDatabase) {
     assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn an_old_event_keeps_its_place_when_its_promotion_is_undone(db: TestDatabase) {
     let events = sequenced_events();
     for event in &events {
@@ -136,7 +136,7 @@ async fn an_old_event_keeps_its_place_when_its_promotion_is_undone(db: TestDatab
     assert_eq!(run_service(&db).await, [1, 2, 3, 4, 5, 6]);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn an_event_goes_behind_an_earlier_one_that_was_replayed_first(db: TestDatabase) {
     let [first, second] = Message::events();
     for event in [&first, &second] {
@@ -152,7 +152,7 @@ async fn an_event_goes_behind_an_earlier_one_that_was_replayed_first(db: TestDat
     assert_eq!(fetch_queue(&db).await, [first.id, second.id]);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_very_old_event_is_not_renewed_past_its_followers(db: TestDatabase) {
     let [first, second, ..] = sequenced_events();
     receive(&db, &first, 6 * 24 * 60 + 60).await;
@@ -187,7 +187,7 @@ async fn promoted_events_with_random_ids_return_in_their_order_of_arrival(db: Te
     assert_eq!(fetch_queue(&db).await, events.map(|event| event.id));
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn the_last_event_of_a_replay_is_not_left_to_the_service(db: TestDatabase) {
     let events = sequenced_events();
     for event in &events {
@@ -201,7 +201,7 @@ async fn the_last_event_of_a_replay_is_not_left_to_the_service(db: TestDatabase)
     assert_eq!(fetch_queue(&db).await, events.map(|event| event.id));
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_lease_that_protects_an_old_event_is_not_released(db: TestDatabase) {
     let [first, second, ..] = sequenced_events();
     receive(&db, &first, 8 * 24 * 60).await;
@@ -214,7 +214,7 @@ async fn a_lease_that_protects_an_old_event_is_not_released(db: TestDatabase) {
     run_change(&db, &release(&second)).expect_status(0);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn an_undo_does_not_overtake_an_earlier_event_that_was_renewed(db: TestDatabase) {
     let [first, second, ..] = sequenced_events();
     receive(&db, &first, 6 * 24 * 60 + 60).await;

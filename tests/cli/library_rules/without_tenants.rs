@@ -28,7 +28,7 @@ async fn fetch_row(db: &TestDatabase, table: WorkTable) -> Value {
     db.scalar(&sql).await
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_message_goes_through_every_main_command(db: TestDatabase) {
     let sent = message(MessageKind::Event);
     let received = message(MessageKind::Event);
@@ -59,7 +59,7 @@ async fn a_message_goes_through_every_main_command(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_message_that_the_service_dead_lettered_is_replayed_and_edited(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let event = message(MessageKind::Event);
@@ -86,7 +86,7 @@ async fn a_message_that_the_service_dead_lettered_is_replayed_and_edited(db: Tes
     assert_eq!(db.scalar::<Vec<String>>(numbers).await, ["1", "2"]);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn other_harmless_values_pass_the_result_check(db: TestDatabase) {
     for (column, value) in [
         ("scope", "NULL"),

@@ -23,7 +23,7 @@ async fn a_body_is_fetched_only_on_request(db: TestDatabase) {
     assert!(show(&db, id, &["--raw"]).expect_status(0).stdout.len() > 20_000_000);
 }
 
-#[suite::test(each_era(V0_502, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_502, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_body_is_shown_verbatim_except_for_secrets(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let long_number = "1234567890123456789012345678901234567890";

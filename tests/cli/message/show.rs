@@ -134,7 +134,7 @@ async fn a_large_table_without_an_index_is_skipped_with_a_warning(db: TestDataba
     assert!(!timeline(message).contains(&"schedule fired"), "{message}");
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_message_is_found_in_the_service_that_has_it(db: TestDatabase) {
     add_billing_service(&db).await;
     let ours = db.insert(Row::outbox()).await;

@@ -25,7 +25,7 @@ fn add_detail(screens: &mut Screens, output: &Output, what: &str) {
     screens.add_part(output, what, detail(&message_in(output), what));
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_rows_of_a_message_in_all_tables_form_one_timeline(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::V0_1024]);
     let id = Uuid::now_v7();
@@ -309,7 +309,7 @@ async fn an_event_shows_its_waiting_and_dead_lettered_projections(db: TestDataba
     screens.add_field(&output, "/data/0/now");
 }
 
-#[suite::test(each_era(V0_502, V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_502, V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_missing_event_body_is_distinguished_from_a_reaped_one(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::V0_962]);
     let stream = Uuid::now_v7();

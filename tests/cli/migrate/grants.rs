@@ -74,7 +74,7 @@ fn without_server_errors(text: &str) -> String {
         .join("\n")
 }
 
-#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn read_only_commands_need_the_read_only_grants(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     let id = Uuid::now_v7();
@@ -116,7 +116,7 @@ async fn read_only_commands_need_the_read_only_grants(db: TestDatabase) {
     read(&["message", "show", "ID"]).expect_status(0);
 }
 
-#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::V0_1024, Era::V0_2603, Era::V0_4521]);
     let (_, url) = create_granted_role(&db, &["--read-only"]).await;
@@ -185,7 +185,7 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_reader_can_change_nothing(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::V0_1024, Era::V0_2603, Era::V0_4521]);
     let (_, url) = create_granted_role(&db, &["--read-only"]).await;
@@ -344,7 +344,7 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
     }
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
     let (role, url) = create_granted_role(&db, &[]).await;
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
@@ -535,8 +535,6 @@ async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
     let [lossy, unordered] = ["--allow-lossy", "--allow-unknown-order"];
     let verbs: &[&[&str]] = &[
         &["dlq", "hold", &id],
-        &["dlq", "unhold", &id, lossy, unordered],
-        &["dlq", "hold", &id, "--until-deploy", lossy, unordered],
         &["dlq", "unhold", &id, lossy, unordered],
         &[
             "dlq",

@@ -64,7 +64,7 @@ async fn the_backlog_explains_delays_by_the_back_off_rule(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_backlog_keeps_parked_rows_apart(db: TestDatabase) {
     let empty = || {
         Whizbang::new(&db)

@@ -81,7 +81,7 @@ async fn a_lease_does_not_block_an_outbox_stream(db: TestDatabase) {
     assert_eq!(first_json_record(&db, "overview")["blocked_streams"], 0);
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_inbox_stream_can_stall_but_is_never_blocked(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(Row::inbox().stream(stream).at("-2h").parked())
@@ -98,7 +98,7 @@ async fn an_inbox_stream_can_stall_but_is_never_blocked(db: TestDatabase) {
     assert_eq!(overview["worst_streams"][0]["followers"], Value::Null);
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521))]
 async fn a_projection_is_blocked_by_a_schedule_or_the_lease_of_a_vanished_instance(
     db: TestDatabase,
 ) {

@@ -48,7 +48,7 @@ async fn insert_row_in_each_state(db: &TestDatabase, table: WorkTable) {
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn each_table_is_counted_by_the_state_of_its_rows(db: TestDatabase) {
     for table in WorkTable::ALL {
         insert_row_in_each_state(&db, table).await;
@@ -140,7 +140,7 @@ async fn dead_letters_and_instances_are_counted(db: TestDatabase) {
     assert_eq!(overview["instances_gone"], 2);
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn overview_and_check_take_six_round_trips_at_most(db: TestDatabase) {
     for table in WorkTable::ALL {
         insert_row_in_each_state(&db, table).await;

@@ -376,7 +376,8 @@ async fn a_park_that_an_upgrade_has_weakened_is_reported_and_repaired(db: TestDa
 async fn a_message_that_the_service_has_stopped_is_no_lost_park(db: TestDatabase) {
     let schedule = db.insert(Row::schedule(1)).await;
     let occurrence = Row::outbox().occurrence_of(schedule, 1);
-    db.insert(occurrence.failed("timeout").parked()).await;
+    db.insert(occurrence.failed("timeout").scheduled_in("infinity"))
+        .await;
 
     read(&db, "check lost-parks").expect_status(0);
 }

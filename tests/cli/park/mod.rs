@@ -15,7 +15,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::{RowOutcome, Worker};
 
-#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_parked_outbox_row_blocks_its_followers_until_it_is_unparked(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::V0_4521]);
     let mut worker = Worker::start(&db).await;
@@ -50,7 +50,7 @@ async fn a_parked_outbox_row_blocks_its_followers_until_it_is_unparked(db: TestD
     assert!(ran.contains(&follower) || rest.contains(&follower));
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_parked_projection_row_blocks_its_perspective_alone(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -82,7 +82,7 @@ async fn a_parked_inbox_row_does_not_block_its_stream(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Inbox).await, [next]);
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
     let id = db.insert(Row::inbox().at("-2d")).await;
     let before = db.checksum_wh_tables().await;
@@ -132,7 +132,7 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
     run_change(&db, 0, &["park", &outbox_row, "--until", "+2d"]);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_timed_park_is_not_permanent(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db.insert(table.row()).await;
@@ -166,7 +166,7 @@ async fn a_timed_park_is_not_permanent(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_time_that_has_passed_is_a_usage_error(db: TestDatabase) {
     let id = text(db.insert(Row::outbox()).await);
     for args in [
@@ -184,7 +184,7 @@ async fn a_time_that_has_passed_is_a_usage_error(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn ones_own_park_is_not_repeated(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     run_change(&db, 0, &["park", &text(id)]);
@@ -195,7 +195,7 @@ async fn ones_own_park_is_not_repeated(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_person_is_warned_and_asked_before_a_stream_freezes(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-2m")).await;
@@ -217,7 +217,7 @@ async fn a_person_is_warned_and_asked_before_a_stream_freezes(db: TestDatabase) 
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_yes_does_not_cover_what_was_shown_as_refused(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     for kind in ["By.Ids", "By.Filter"] {

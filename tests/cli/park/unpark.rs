@@ -11,7 +11,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn unpark_goes_back_to_the_schedule_from_before(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -37,7 +37,7 @@ async fn unpark_goes_back_to_the_schedule_from_before(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_row_that_others_parked_is_claimable_now(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
@@ -58,7 +58,7 @@ async fn a_row_that_others_parked_is_claimable_now(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
     for verb in ["retry", "unpark"] {
         for by_id in [true, false] {
@@ -84,7 +84,7 @@ async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_row_that_changed_since_our_park_does_not_count_as_parked(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     assert_eq!(
@@ -103,7 +103,7 @@ async fn a_row_that_changed_since_our_park_does_not_count_as_parked(db: TestData
     );
 }
 
-#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
     let credited = |id: Uuid| {
         let lanes = Whizbang::new(&db)
@@ -188,7 +188,7 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn unpark_refuses_a_row_at_the_cap(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db

@@ -144,9 +144,10 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
         let unreadable = db.insert(row(30)).await;
         let good = db.insert(row(20)).await;
         let state = match (db.era(), table) {
-            (Era::V0_2603 | Era::V0_2624 | Era::V0_4521 | Era::StandAlone, WorkTable::Inbox) => {
-                "wh_inbox_state"
-            }
+            (
+                Era::V0_2603 | Era::V0_2624 | Era::V0_4521 | Era::StandAlone | Era::V0_8901,
+                WorkTable::Inbox,
+            ) => "wh_inbox_state",
             _ => table.name(),
         };
         let key = table.key_column();

@@ -29,7 +29,7 @@ async fn count_refunds(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM refunds").await
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn no_saga_is_quiet_while_the_service_is_down(db: TestDatabase) {
     insert_sagas::<1>(&db).await;
     let config = quiet_config();
@@ -165,19 +165,19 @@ async fn check_jobs_after_failed_calls<const N: usize>(db: &TestDatabase, status
     Whizbang::new(db).args(["check", "jobs"]).run()
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_run_that_made_its_calls_has_worked(db: TestDatabase) {
     let check = check_jobs_after_failed_calls::<1>(&db, 1).await;
     check.expect_status(0);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_run_that_stopped_after_two_failed_calls_has_not_worked(db: TestDatabase) {
     let check = check_jobs_after_failed_calls::<3>(&db, 0).await;
     check.assert_stdout_contains("has not succeeded for 2d");
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_failed_call_is_named_before_larger_sagas(db: TestDatabase) {
     let mut team = Team::new(&db);
     let [shipped @ .., failing] = insert_sagas::<6>(&db).await;

@@ -117,11 +117,6 @@ const CHANGES: &[(Start, &str, bool)] = &[
     (Start::Dead, "dlq note ID checked", false),
     (Start::Dead, "dlq give-up ID", false),
     (Start::Held, "dlq unhold ID --allow-unknown-order", true),
-    (
-        Start::Held,
-        "dlq hold ID --until-deploy --allow-unknown-order",
-        true,
-    ),
 ];
 
 async fn insert_message(db: &TestDatabase, saga: Uuid, start: Start) -> Uuid {

@@ -12,7 +12,7 @@ use crate::support::change::change_because;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
-use crate::support::row::Row;
+use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
@@ -194,6 +194,26 @@ async fn a_published_message_protects_its_saga_for_the_quiet_period(db: TestData
     assert!(run_job(&db, &config).await.is_empty());
     pass_quiet_period(&db).await;
     assert_eq!(run_job(&db, &config).await.len(), 5);
+}
+
+#[suite::test(era(V0_8901))]
+async fn a_recovery_protects_its_saga_even_if_the_dead_letter_stays_open(db: TestDatabase) {
+    let [recovered, forgotten] = insert_sagas(&db).await;
+
+    // A sweep has reset these while their messages were queued, so their runs didn't close them.
+    for (saga, age) in [(recovered, "-1m"), (forgotten, "-2h")] {
+        let letter = DeadLetter::outbox_since_0_2624().stream(saga).at("-3h");
+        let letter = letter.column("recovery_attempts", 1).needs_decision();
+        let letter = letter.column("last_recovery_at", time(age));
+        db.insert(letter.error(DECLINED)).await;
+    }
+
+    let refused = change(&db, &format!("saga compensate {recovered}")).expect_status(6);
+    assert!(
+        format!("{refused:?}").contains("was released"),
+        "{refused:?}"
+    );
+    change(&db, &format!("saga compensate {forgotten}")).expect_status(0);
 }
 
 #[suite::test(full, era(StandAlone))]

@@ -59,7 +59,7 @@ async fn columns_that_the_service_made_up_are_not_restored(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn made_up_columns_in_a_dead_letter_are_ignored(db: TestDatabase) {
     let [message] = Message::events();
     message.send(&db).await;
@@ -110,7 +110,7 @@ async fn an_import_is_shown_and_counted_in_its_stream(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: TestDatabase) {
     let [message] = Message::events();
     let import = message.import(&db, BrokerImport::default()).await;
@@ -175,7 +175,7 @@ async fn an_import_from_a_broker_gets_its_stream_and_its_type(db: TestDatabase) 
     );
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn the_service_is_told_the_stream_of_an_import(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = Message::events();

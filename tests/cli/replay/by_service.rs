@@ -18,7 +18,7 @@ use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
 async fn fetch_outbox_order(db: &TestDatabase) -> Vec<Uuid> {
-    let columns = if db.era() == Era::StandAlone {
+    let columns = if db.era() >= Era::StandAlone {
         "emission_position"
     } else {
         "created_at, message_id"
@@ -30,7 +30,7 @@ async fn fetch_outbox_order(db: &TestDatabase) -> Vec<Uuid> {
     .await
 }
 
-#[suite::test(quick, any_era(V0_4521, StandAlone))]
+#[suite::test(quick, any_era(V0_4521, V0_8901))]
 async fn an_outbox_message_comes_back_as_it_was(db: TestDatabase) {
     let kept = json!({"t": "acme", "u": "7"});
     let failed = Row::outbox()
@@ -79,7 +79,7 @@ async fn an_outbox_message_comes_back_as_it_was(db: TestDatabase) {
     assert_eq!(fetch_dead_letter(&db, letter).await["recovery_status"], 3);
 }
 
-#[suite::test(quick, each_era(V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_4521, V0_8901))]
 async fn a_message_goes_back_to_its_place_in_the_stream(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let mut all = Vec::new();
@@ -100,7 +100,7 @@ async fn a_message_goes_back_to_its_place_in_the_stream(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, all);
 }
 
-#[suite::test(each_era(V0_4521, StandAlone))]
+#[suite::test(each_era(V0_4521, V0_8901))]
 async fn messages_of_one_call_keep_their_order(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let at = "2026-12-01T10:00:00Z";
@@ -115,7 +115,7 @@ async fn messages_of_one_call_keep_their_order(db: TestDatabase) {
     assert_eq!(fetch_outbox_order(&db).await, all);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_projection_item_comes_back_and_runs(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -141,7 +141,7 @@ async fn a_projection_item_comes_back_and_runs(db: TestDatabase) {
     assert_eq!(fetch_dead_letter(&db, letter).await["recovery_status"], 1);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_replay_that_needs_the_service_is_refused_without_a_live_instance(db: TestDatabase) {
     let mut screens = Screens::new();
     for letter in [DeadLetter::inbox(), DeadLetter::broker()] {
@@ -162,7 +162,7 @@ async fn a_replay_that_needs_the_service_is_refused_without_a_live_instance(db: 
     }
 }
 
-#[suite::test(quick, each_era(V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_4521, V0_8901))]
 async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -207,7 +207,7 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_message_that_the_service_refuses_is_reported(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox()).await;
@@ -224,7 +224,7 @@ async fn a_message_that_the_service_refuses_is_reported(db: TestDatabase) {
     assert_eq!(watched.json()["data"][0]["outcome"], "refused");
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn without_an_instance_an_inbox_message_is_restored_in_full(db: TestDatabase) {
     let message = db
         .insert(
@@ -265,7 +265,7 @@ async fn without_an_instance_an_inbox_message_is_restored_in_full(db: TestDataba
     assert_eq!(fetch_dead_letter(&db, letter).await["recovery_status"], 3);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_message_that_waits_in_its_queue_is_left_alone(db: TestDatabase) {
     let message = db.insert(Row::outbox()).await;
     let letter = promote(&db, message);
@@ -293,7 +293,7 @@ async fn a_message_that_waits_in_its_queue_is_left_alone(db: TestDatabase) {
     );
 }
 
-#[suite::test(quick, each_era(V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_4521, V0_8901))]
 async fn promote_undo_and_replay_run_a_message_once(db: TestDatabase) {
     let message = db.insert(Row::outbox()).await;
     let older = promote(&db, message);
@@ -321,7 +321,7 @@ async fn promote_undo_and_replay_run_a_message_once(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn an_undone_replay_leaves_the_dead_letter_as_it_was(db: TestDatabase) {
     let message = db
         .insert(
@@ -345,7 +345,7 @@ async fn an_undone_replay_leaves_the_dead_letter_as_it_was(db: TestDatabase) {
     assert_eq!(differing_columns(&before, &after), Vec::<String>::new());
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_message_whose_dead_letter_a_sweep_reset_has_probably_run(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
@@ -376,7 +376,7 @@ async fn a_restore_request_is_left_to_the_service(db: TestDatabase) {
     expect_refused_item(&db, letter, &["--allow-lossy"], "awaits-restore");
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn an_old_dead_letter_gets_back_what_its_envelope_says(db: TestDatabase) {
     // This dead letter dates from before 0.2624.0, when the service saved only a row's body.
     let message = Uuid::now_v7();
@@ -395,7 +395,7 @@ async fn an_old_dead_letter_gets_back_what_its_envelope_says(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn whatever_its_status_a_message_that_ran_needs_a_flag(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
@@ -444,7 +444,7 @@ async fn whatever_its_status_a_message_that_ran_needs_a_flag(db: TestDatabase) {
     .expect_status(0);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_message_in_its_queue_is_left_alone_also_after_a_sweep(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
@@ -462,7 +462,7 @@ async fn a_message_in_its_queue_is_left_alone_also_after_a_sweep(db: TestDatabas
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
-#[suite::test(each_era(V0_4521, StandAlone))]
+#[suite::test(each_era(V0_4521, V0_8901))]
 async fn messages_that_the_service_moved_keep_their_order_one_by_one(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for bulk in [false, true] {
@@ -506,7 +506,7 @@ async fn messages_that_the_service_moved_keep_their_order_one_by_one(db: TestDat
     }
 }
 
-#[suite::test(each_era(V0_4521, StandAlone))]
+#[suite::test(each_era(V0_4521, V0_8901))]
 async fn the_order_in_which_messages_were_stored_wins_over_their_ids(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let ids = [0; 4].map(|_| Uuid::now_v7());
@@ -522,7 +522,7 @@ async fn the_order_in_which_messages_were_stored_wins_over_their_ids(db: TestDat
     assert_eq!(fetch_outbox_order(&db).await, stored);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_stored_event_is_not_edited(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -552,7 +552,7 @@ async fn a_stored_event_is_not_edited(db: TestDatabase) {
     assert_eq!(output.json()["data"][0]["code"], "event-stored");
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
     let tried = db
         .insert(DeadLetter::inbox().reason(5).column("recovery_attempts", 1))
@@ -589,7 +589,7 @@ async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
     assert_eq!(output.json()["data"][0]["code"], "never-recovered");
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = db.insert(Row::outbox().parked()).await;
@@ -617,12 +617,12 @@ async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabas
     let mut worker = Worker::start(&db).await;
     worker.recover_due(10).await;
     assert!(
-        db.scalar::<bool>("SELECT scheduled_for = 'infinity' FROM wh_outbox")
+        db.scalar::<bool>("SELECT scheduled_for > '9000-01-01' FROM wh_outbox")
             .await
     );
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_promote_is_not_undone_after_later_events_ran(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for version in 1..=2 {
@@ -658,7 +658,7 @@ async fn a_promote_is_not_undone_after_later_events_ran(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn the_partition_is_that_of_the_service(db: TestDatabase) {
     for _ in 0..9 {
         let stream = Uuid::now_v7();

@@ -214,7 +214,7 @@ async fn no_reason_is_asked_for_if_nothing_can_be_changed(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(recorded).await, 0);
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_warning_follows_the_risk_and_is_not_repeated_by_the_result(db: TestDatabase) {
     const WARNING: &str = "UUIDv7";
 

@@ -153,7 +153,7 @@ async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
     assert_same_dead_letter(&db, &other, id).await;
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
     let item = Uuid::now_v7();
     let stream = Uuid::now_v7();

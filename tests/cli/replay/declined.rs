@@ -43,7 +43,7 @@ async fn count_requeued(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM wh_outbox").await
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn the_prompt_holds_them_and_an_undo_offers_to_release_them(db: TestDatabase) {
     let ids = Vec::from_iter(insert_outage(&db, 2).await.iter().map(Uuid::to_string));
 
@@ -114,7 +114,7 @@ async fn a_script_and_a_dry_run_get_the_command_that_holds_them(db: TestDatabase
     assert!(!nothing_to_hold.stderr.contains("will retry"));
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_handover_asks_about_order_at_a_prompt_and_skips_in_a_script(db: TestDatabase) {
     db.insert(DeadLetter::outbox_without_stream().needs_decision())
         .await;

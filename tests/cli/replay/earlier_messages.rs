@@ -130,7 +130,7 @@ async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatab
     assert_eq!(order, [first.id, second.id]);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
     let [first, second, third] = insert_dead_lettered_stream(&db)
         .await
@@ -164,7 +164,7 @@ async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
     assert!(warnings.contains(&later), "{warnings}");
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
     let [first, ..] = insert_dead_lettered_stream(&db).await;
 

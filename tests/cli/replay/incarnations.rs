@@ -15,7 +15,7 @@ use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
@@ -71,7 +71,7 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
     screens.add_text("operator_notes of the older dead letter", notes);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
     // From 0.2624.0 on, the service itself holds the older dead letter when the message fails
     // again.
@@ -131,7 +131,7 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_older_incarnation_is_not_replayed_past_a_newer_one(db: TestDatabase) {
     let message = Uuid::now_v7();
     let older = db
@@ -196,7 +196,7 @@ async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
 
 /// From 0.2624.0 on, the first dead letter is left behind as held instead of recovered (facts
 /// §6.32).
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDatabase) {
     let flags = [
         OUT_OF_ORDER,
@@ -243,7 +243,7 @@ async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDataba
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();

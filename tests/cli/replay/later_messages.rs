@@ -18,7 +18,7 @@ async fn insert_dead_lettered_event(db: &TestDatabase, id: Uuid, stream: Uuid) -
         .await
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_later_version_that_no_longer_waits_ran(db: TestDatabase) {
     let mut screens = Screens::new();
     let [first, second] = ascending_ids();
@@ -35,7 +35,7 @@ async fn a_later_version_that_no_longer_waits_ran(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn later_versions_that_wait_or_are_dead_did_not_run(db: TestDatabase) {
     let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -52,7 +52,7 @@ async fn later_versions_that_wait_or_are_dead_did_not_run(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
     let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -71,7 +71,7 @@ async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
     expect_refused_item(&db, letter, &["--allow-lossy"], "out-of-order");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
     let mut screens = Screens::new();
     let [first, second] = ascending_ids();
@@ -111,7 +111,7 @@ async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDatabase) {
     let mut screens = Screens::new();
     let [first, second] = ascending_ids();
@@ -140,7 +140,7 @@ async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDataba
     screens.add_field(&output, "/data/0/message");
 }
 
-#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox()).await;
     let item = expect_refused_item(&db, letter, &[], "order-unknown");
@@ -223,7 +223,7 @@ async fn a_cursor_before_the_event_needs_no_flag(db: TestDatabase) {
     expect_done_item(&db, letter, &[]);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_lone_inbox_or_streamless_row_needs_no_order_flag(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;
     let mut letters = vec![(DeadLetter::outbox_without_stream(), "no-order")];
@@ -244,7 +244,7 @@ async fn a_lone_inbox_or_streamless_row_needs_no_order_flag(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_import_that_may_be_an_event_is_guarded_while_the_inbox_is_empty(db: TestDatabase) {
     let [earlier, message, later] = ascending_ids();
     let (stream, name) = (Uuid::now_v7(), "Shop.Rare, Shop");

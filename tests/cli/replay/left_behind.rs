@@ -10,7 +10,7 @@ use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn promoted_followers_are_not_forgotten(db: TestDatabase) {
     let mut screens = Screens::new();
     for (pattern, flags) in [("ee", ""), ("eee", " --chunk 1")] {
@@ -77,7 +77,7 @@ async fn skipped_dead_letters_are_counted_but_not_reported_twice(db: TestDatabas
     assert!(!replay.stderr.contains("later dead"), "{}", replay.stderr);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn earlier_closed_and_unrelated_dead_letters_are_not_counted(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let events = emit(&db, "eee", StoreCalls::Several).await;

@@ -15,7 +15,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_message_that_is_back_already_is_refused(db: TestDatabase) {
     for table in WorkTable::ALL {
         let work = table.row();
@@ -36,7 +36,7 @@ async fn a_message_that_is_back_already_is_refused(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_projection_item_that_is_there_under_another_id_is_refused(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -59,7 +59,7 @@ async fn a_projection_item_that_is_there_under_another_id_is_refused(db: TestDat
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -91,7 +91,7 @@ async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) 
     expect_refused_item(&db, letter, &[OUT_OF_ORDER], "event-missing");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     for letter in [
         DeadLetter::outbox_without_stream().given_up(),
@@ -103,7 +103,7 @@ async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_held_dead_letter_needs_a_flag_only_if_someone_else_holds_it(db: TestDatabase) {
     for (letter, flags) in [
         (
@@ -124,7 +124,7 @@ async fn a_held_dead_letter_needs_a_flag_only_if_someone_else_holds_it(db: TestD
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db
@@ -169,7 +169,7 @@ async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
     screens.add(&by_filter.run().expect_status(0));
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::V0_2624]);
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
@@ -189,7 +189,7 @@ async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestData
     screens.add_field(&output, "/data/0/message");
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_recovery_that_did_not_end_is_explained(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::outbox_without_stream().recovering())
@@ -212,7 +212,7 @@ async fn a_recovery_that_did_not_end_is_explained(db: TestDatabase) {
     expect_refused_item(&db, letter, &[], "unknown-status");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_unknown_source_table_is_refused_by_name(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::outbox_without_stream().column("source_table", "wh_archive"))
@@ -225,7 +225,7 @@ async fn an_unknown_source_table_is_refused_by_name(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_missing_body_is_refused_by_name(db: TestDatabase) {
     for envelope in [json!({"metadata": {}}), json!("text"), json!([1])] {
         let letter = db
@@ -255,7 +255,7 @@ async fn a_missing_body_is_refused_by_name(db: TestDatabase) {
     );
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) {
     // The work tables limit the length of these columns, but the dead-letter table doesn't.
     let stream = Uuid::now_v7();
@@ -303,7 +303,7 @@ async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) 
     }
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn at_most_once_needs_its_own_flag(db: TestDatabase) {
     let letter =
         DeadLetter::outbox().metadata(json!({"scheduleId": "s-1", "deliveryGuarantee": 1}));
@@ -329,7 +329,7 @@ async fn at_most_once_needs_its_own_flag(db: TestDatabase) {
     expect_done_item(&db, letter, &[OUT_OF_ORDER, "--break-at-most-once"]);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_refusal_changes_nothing_and_leaves_a_record(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::outbox_without_stream().given_up())
@@ -356,7 +356,7 @@ async fn a_refusal_changes_nothing_and_leaves_a_record(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_event_that_is_not_stamped_is_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -375,4 +375,19 @@ async fn an_event_that_is_not_stamped_is_reported(db: TestDatabase) {
     let output = expect_done(&db, letter, &[OUT_OF_ORDER]);
 
     screens.add_field(&output, "/data/0/warnings");
+}
+
+#[suite::test(each_era(V0_4521, V0_8901))]
+async fn an_id_that_the_service_would_give_up_is_refused(db: TestDatabase) {
+    let version_4 = Uuid::from_u128(0x1234_5678_9abc_4def_8123_4567_89ab_cdef);
+    let letter = DeadLetter::outbox_without_stream;
+    let not_version_7 = db.insert(letter().source(version_4)).await;
+    let taken = db.insert(letter().reason(34)).await;
+
+    expect_refused_item(&db, taken, &[], "id-refused");
+    if db.era() == Era::V0_8901 {
+        expect_refused_item(&db, not_version_7, &[], "id-refused");
+    } else {
+        expect_done_item(&db, not_version_7, &[]);
+    }
 }

@@ -39,9 +39,10 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
     let message = db.insert(table.row().stream(stream).event(event)).await;
     if schema == BILLING {
         let halves: &[&str] = match (table, db.era()) {
-            (WorkTable::Inbox, Era::V0_2603 | Era::V0_2624 | Era::V0_4521 | Era::StandAlone) => {
-                &["wh_inbox_state", "wh_inbox"]
-            }
+            (
+                WorkTable::Inbox,
+                Era::V0_2603 | Era::V0_2624 | Era::V0_4521 | Era::StandAlone | Era::V0_8901,
+            ) => &["wh_inbox_state", "wh_inbox"],
             (table, _) => &[table.name()],
         };
 
@@ -92,7 +93,7 @@ async fn copy_dead_letter(db: &TestDatabase, letter: Uuid, from: &str, to: &str)
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
     add_service_with_functions(&db).await;
     for table in WorkTable::replayed_by_whizbang(db.era()) {
@@ -127,7 +128,7 @@ async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn what_we_promoted_is_ours_whoever_else_has_a_copy(db: TestDatabase) {
     add_service_with_functions(&db).await;
     for table in
@@ -164,7 +165,7 @@ async fn add_second_service(db: &TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn another_services_dead_letter_is_refused(db: TestDatabase) {
     add_second_service(&db).await;
     let mover = Uuid::now_v7();
@@ -202,10 +203,19 @@ async fn a_message_that_only_another_service_received_is_refused(db: TestDatabas
     expect_refused_item(&db, letter, &["--assume-own"], "foreign");
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era)]
+async fn a_dead_letter_without_a_copy_is_its_tables_own(db: TestDatabase) {
+    let letter = db.insert(DeadLetter::outbox_without_stream()).await;
+    add_second_service(&db).await;
+
+    assert_eq!(expect_done_item(&db, letter, &[])["after"]["owner"], "own");
+}
+
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     add_second_service(&db).await;
+    copy_dead_letter(&db, letter, SCHEMA, "billing").await;
 
     expect_refused_item(&db, letter, &[], "owner-unknown");
     assert_eq!(
@@ -248,7 +258,7 @@ async fn a_copy_elsewhere_is_named(db: TestDatabase) {
     assert!(copy, "the copy is left alone");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
     add_second_service(&db).await;
     let message = Uuid::now_v7();

@@ -56,7 +56,7 @@ pub async fn insert_dead_lettered_event(
         .await
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_message_is_placed_between_its_waiting_neighbours(db: TestDatabase) {
     let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -74,7 +74,7 @@ async fn a_message_is_placed_between_its_waiting_neighbours(db: TestDatabase) {
     assert!(micros_between(&db, second, third).await > 0);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_recorded_place_is_free_again(db: TestDatabase) {
     let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -123,7 +123,7 @@ async fn a_worker_takes_it_between_its_neighbours(db: TestDatabase) {
     assert!(worker.complete(WorkTable::Outbox, second).await);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn it_never_jumps_over_a_predecessor_in_back_off(db: TestDatabase) {
     // Facts §6.23: ids 10 ms apart, rows 50 ms later.
     let [first, second] = ascending_ids();
@@ -210,7 +210,7 @@ async fn a_message_with_a_random_id_goes_to_the_tail_and_says_so(db: TestDatabas
     assert!(micros_between(&db, waiting, random).await > 0);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn at_tail_puts_a_message_at_the_end_of_its_stream(db: TestDatabase) {
     let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -225,7 +225,7 @@ async fn at_tail_puts_a_message_at_the_end_of_its_stream(db: TestDatabase) {
     assert!(micros_between(&db, third, second).await > 0);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn several_of_one_stream_keep_their_order(db: TestDatabase) {
     let all: [Uuid; 6] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -254,7 +254,7 @@ async fn several_of_one_stream_keep_their_order(db: TestDatabase) {
     assert_eq!(distinct, 6);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn finished_rows_are_no_neighbours(db: TestDatabase) {
     let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -293,7 +293,7 @@ async fn rows_that_wait_for_coalescing_are_neighbours(db: TestDatabase) {
     assert_eq!(micros_between(&db, first, second).await, 1);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_projection_item_is_claimed_in_the_order_of_its_event(db: TestDatabase) {
     let events: [Uuid; 3] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -314,7 +314,7 @@ async fn a_projection_item_is_claimed_in_the_order_of_its_event(db: TestDatabase
     assert_eq!(worker.claim(WorkTable::Perspective).await, items);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_all_zero_stream_counts_as_no_stream(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox().stream(Uuid::nil())).await;
     let item = expect_done_item(&db, letter, &[]);
@@ -330,7 +330,7 @@ async fn an_all_zero_stream_counts_as_no_stream(db: TestDatabase) {
     assert!(fetch_row(&db, "wh_outbox", "message_id", message).await["stream_id"].is_null());
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn extreme_timestamps_do_not_prevent_a_replay(db: TestDatabase) {
     let [first, second, third] = ascending_ids();
     let stream = Uuid::now_v7();

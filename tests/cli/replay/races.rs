@@ -16,7 +16,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn two_operators_at_once_replay_a_message_once(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db
@@ -38,7 +38,7 @@ async fn two_operators_at_once_replay_a_message_once(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn operators_at_once_place_messages_of_one_stream_apart(db: TestDatabase) {
     let all: [Uuid; 5] = ascending_ids();
     let stream = Uuid::now_v7();
@@ -93,7 +93,7 @@ async fn operators_at_once_place_messages_of_one_stream_apart(db: TestDatabase) 
     assert!(kept.is_sorted(), "{kept:?}");
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_services_own_recovery_and_an_operator_replay_a_message_once(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     let mut service = db.connect().await;
@@ -129,7 +129,7 @@ async fn wait_for_lock(db: &TestDatabase) {
     .await;
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_service_does_not_recover_what_an_operator_replays(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db
@@ -152,7 +152,7 @@ async fn the_service_does_not_recover_what_an_operator_replays(db: TestDatabase)
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_item_that_appears_meanwhile_is_not_marked_recovered(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -194,7 +194,7 @@ async fn an_item_that_appears_meanwhile_is_not_marked_recovered(db: TestDatabase
     expect_refused_item(&db, letter, &[OUT_OF_ORDER], "unique-conflict");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_locked_dead_letter_ends_in_a_conflict(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     let mut service = db.connect().await;
@@ -210,7 +210,7 @@ async fn a_locked_dead_letter_ends_in_a_conflict(db: TestDatabase) {
     expect_done_item(&db, letter, &[]);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_row_that_the_server_refuses_stops_no_other(db: TestDatabase) {
     let bad = Uuid::now_v7();
     let good = Uuid::now_v7();
@@ -237,7 +237,7 @@ async fn a_row_that_the_server_refuses_stops_no_other(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let instance = db.insert(Row::live_instance()).await;

@@ -28,7 +28,7 @@ async fn count_queued(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM wh_outbox").await
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_sent_message_is_queued_once_more_and_only_with_the_flag(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = insert_and_send(&db, DeadLetter::outbox(), &[]).await;
@@ -103,7 +103,7 @@ async fn an_inbox_message_is_never_resent(db: TestDatabase) {
     assert!(!first_item(&refused).to_string().contains("--resend"));
 }
 
-#[suite::test(each_era(V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_2603, V0_4521, V0_8901))]
 async fn the_events_of_a_stream_are_resent_in_their_order(db: TestDatabase) {
     let events = Message::events_with_ids([1, 2, 3]);
     for event in &events {

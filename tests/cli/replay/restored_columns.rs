@@ -15,7 +15,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
     let original = Row::outbox()
         .failed("boom")
@@ -55,7 +55,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
             // The service assigns a new partition and a position, and links the row to its dead
             // letter.
             expected.extend(["partition_number", "recovered_from_dead_letter_id"]);
-            if db.era() == Era::StandAlone {
+            if db.era() >= Era::StandAlone {
                 expected.push("emission_position");
             }
             expected.sort_unstable();
@@ -112,7 +112,7 @@ async fn a_promoted_inbox_row_comes_back_as_it_was(db: TestDatabase) {
     assert_eq!(after["status"], 3);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
@@ -147,6 +147,7 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
             "partition_number",
             "recovered_from_dead_letter_id",
         ]);
+        expected.extend((db.era() == Era::V0_8901).then_some("stream_version"));
     } else {
         assert_eq!(after["partition_number"], 17);
         if db.era() == Era::V0_2603 {
@@ -159,7 +160,7 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     assert_eq!(after["status"], 1);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_schedule_of_a_failed_row_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
     let original = Row::outbox().scheduled_in("1h").failed("boom");
     let original = if db.era() == Era::V0_962 {
@@ -181,7 +182,7 @@ async fn fetch_schedule(db: &TestDatabase, id: Uuid) -> Value {
     fetch_row(db, "wh_outbox", "message_id", id).await["scheduled_for"].clone()
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn only_the_time_that_the_application_had_set_comes_back(db: TestDatabase) {
     let scheduled = || Row::outbox().scheduled_in("7d");
     for (row, earlier_changes, is_kept) in [
@@ -213,7 +214,7 @@ async fn only_the_time_that_the_application_had_set_comes_back(db: TestDatabase)
     }
 }
 
-#[suite::test(each_era(V0_1024, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_1024, V0_4521, V0_8901))]
 async fn the_applications_time_survives_an_undo_and_an_edit(db: TestDatabase) {
     let mut screens = Screens::new();
     let reminder = Row::outbox().column("is_event", false).scheduled_in("7d");
@@ -239,7 +240,7 @@ async fn the_applications_time_survives_an_undo_and_an_edit(db: TestDatabase) {
     assert_eq!(fetch_schedule(&db, copy).await, schedule);
 }
 
-#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     for table in
         WorkTable::replayed_by_whizbang(db.era()).filter(|&table| table != WorkTable::Perspective)
@@ -265,7 +266,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
 
             // From 0.2624.0 on, the service's store function decides how to say "none".
             let (metadata, scope) = match db.era() {
-                Era::V0_4521 | Era::StandAlone => (metadata, Some("null")),
+                Era::V0_4521 | Era::V0_8901 => (metadata, Some("null")),
                 _ => (metadata, scope),
             };
             let after: (String, Option<String>) = sqlx::query_as(sqlx::AssertSqlSafe(format!(
@@ -302,7 +303,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     assert_eq!(scope.as_deref(), Some("null"));
 }
 
-#[suite::test(each_era(V0_502, V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_502, V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
@@ -371,7 +372,7 @@ async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_tab
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
     // A row that the service's recovery created must not count as evidence for its type.
     db.insert(
@@ -420,7 +421,7 @@ async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase)
     assert!(lost.contains("is_event"), "{lost}");
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_lost_tenant_scope_needs_allow_lossy(db: TestDatabase) {
     for table in
         WorkTable::replayed_by_whizbang(db.era()).filter(|&table| table != WorkTable::Perspective)
@@ -478,7 +479,7 @@ async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: Tes
     }
 }
 
-#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_text_of_a_body_never_changes(db: TestDatabase) {
     let forty = "1234567890123456789012345678901234567890.1234567890";
     let bodies = [

@@ -10,7 +10,7 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_message_dead_in_several_tables_needs_table(db: TestDatabase) {
     let message = Uuid::now_v7();
     let outbox = db
@@ -39,7 +39,7 @@ async fn a_message_dead_in_several_tables_needs_table(db: TestDatabase) {
     assert_eq!(fetch_dead_letter(&db, inbox).await["recovery_status"], 0);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_unknown_id_among_good_ones_is_partial(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
 
@@ -57,7 +57,7 @@ async fn an_unknown_id_among_good_ones_is_partial(db: TestDatabase) {
     assert_eq!(report["data"][1]["code"], "not-found");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_message_named_twice_is_replayed_once(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db
@@ -78,7 +78,7 @@ async fn a_message_named_twice_is_replayed_once(db: TestDatabase) {
     assert_eq!(fetch_dead_letter(&db, letter).await["recovery_attempts"], 1);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn refusing_a_message_that_is_not_dead_says_where_it_is(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::inbox()).await;
@@ -88,7 +88,7 @@ async fn refusing_a_message_that_is_not_dead_says_where_it_is(db: TestDatabase) 
     screens.add_field(&output, "/data/0/message");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn dlq_replay_is_the_same_command(db: TestDatabase) {
     let letters = [
         db.insert(DeadLetter::outbox_without_stream()).await,

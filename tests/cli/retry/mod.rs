@@ -13,7 +13,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::{RowOutcome, Worker};
 
-#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_retried_row_is_claimable_at_once(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -93,7 +93,7 @@ fn row_at_cap(table: WorkTable) -> Row {
         .scheduled_in("5m")
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_row_at_the_cap_is_refused_and_would_die(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
@@ -124,7 +124,7 @@ async fn a_row_at_the_cap_is_refused_and_would_die(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn reset_attempts_gives_a_row_at_the_cap_another_try(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
@@ -184,7 +184,7 @@ async fn retry_gives_an_inbox_row_its_missing_state_row(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Inbox).await, [id]);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn what_keeps_a_due_row_from_being_claimed_is_reported(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::V0_2603]);
     let inbox = db

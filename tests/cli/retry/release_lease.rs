@@ -11,7 +11,7 @@ use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 use crate::support::worker::{RowOutcome, Worker};
 
-#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut vanishing = Worker::start(&db).await;
@@ -53,7 +53,7 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn release_refuses_a_live_lease_and_a_row_without_one(db: TestDatabase) {
     let mut screens = Screens::new();
     let live = db.insert(long_lived_instance()).await;

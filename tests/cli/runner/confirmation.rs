@@ -98,7 +98,7 @@ async fn a_row_that_arrives_in_another_table_during_the_prompt_stays_unchanged()
     terminal.finish().expect_status(0);
 
     let parked =
-        |table: &str| format!("SELECT count(*) FROM {table} WHERE scheduled_for = 'infinity'");
+        |table: &str| format!("SELECT count(*) FROM {table} WHERE scheduled_for > '9000-01-01'");
     assert_eq!(team.db.scalar::<i64>(&parked("wh_outbox")).await, 1);
     assert_eq!(team.db.scalar::<i64>(&parked("wh_inbox")).await, 0);
 }

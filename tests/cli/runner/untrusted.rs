@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use sqlx::Connection;
 
 use super::{Role, Team, create_role, query_as_role};
+use crate::support::change::hold_until_deploy;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 
@@ -55,8 +56,7 @@ async fn a_stored_request_for_holds_selects_no_more_than_its_requester_meant() {
         .insert(DeadLetter::outbox_without_stream().on_hold())
         .await;
     let until_deploy = team.insert_dead_letters(1).await.remove(0);
-    team.request(&["dlq", "hold", &until_deploy, "--until-deploy"])
-        .expect_status(0);
+    hold_until_deploy(&team.db, "maria", until_deploy.parse().unwrap()).await;
     let given_up = "wh_dead_letters WHERE recovery_status = 4";
 
     let words = [
@@ -69,8 +69,14 @@ async fn a_stored_request_for_holds_selects_no_more_than_its_requester_meant() {
     let reply = submit_and_get_reply(&team, &json!({"words": words})).await;
     assert_eq!(team.count_rows(given_up).await, 1, "{reply}");
 
-    team.request(&["dlq", "give-up", "--status", "on-hold"])
-        .expect_status(0);
+    team.request(&[
+        "dlq",
+        "give-up",
+        "--status",
+        "on-hold",
+        "--include-postponed",
+    ])
+    .expect_status(0);
     assert_eq!(team.count_rows(given_up).await, 2);
 }
 

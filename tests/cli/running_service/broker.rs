@@ -40,7 +40,7 @@ async fn begin_outage(db: &TestDatabase) -> (LivingService<'_>, Vec<Uuid>) {
     (service, ids)
 }
 
-#[suite::test(quick, each_era(V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_4521, V0_8901))]
 async fn a_silent_outage_is_reported_as_that(db: TestDatabase) {
     let (_service, ids) = begin_outage(&db).await;
 
@@ -82,7 +82,7 @@ async fn a_silent_outage_is_reported_as_that(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn messages_that_were_dead_lettered_unsent_point_to_the_broker(db: TestDatabase) {
     let (mut service, _) = begin_outage(&db).await;
 
@@ -99,7 +99,7 @@ async fn messages_that_were_dead_lettered_unsent_point_to_the_broker(db: TestDat
     assert_eq!(replayed.json()["summary"]["done"], 5);
 }
 
-#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn every_main_command_works_after_three_hours_without_a_broker(db: TestDatabase) {
     let (mut service, mut ids) = begin_outage(&db).await;
 
@@ -186,7 +186,7 @@ async fn a_service_that_is_catching_up_has_a_broker(db: TestDatabase) {
     run(&db, "overview").assert_stdout_contains(DIAGNOSIS);
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521))]
 async fn messages_that_an_operator_has_just_freed_are_no_evidence(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     for _ in 0..3 {

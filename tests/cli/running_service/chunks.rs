@@ -30,7 +30,7 @@ async fn a_head_stays_if_an_earlier_chunk_left_its_follower(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 3);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_replay_leaves_room_for_its_later_chunks(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = send_stream::<5>(&db).await;

@@ -45,7 +45,7 @@ async fn fetch_outbox(db: &TestDatabase) -> Value {
     db.scalar(sql).await
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_claim_during_a_replay_takes_nothing_from_its_stream(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let messages = send_stream::<4>(&db).await;
@@ -67,7 +67,7 @@ async fn a_claim_during_a_replay_takes_nothing_from_its_stream(db: TestDatabase)
     assert_eq!(drain(&mut worker).await, ids(&messages));
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn an_interruption_after_the_commit_still_reports_the_change(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let messages = send_stream::<3>(&db).await;
@@ -88,7 +88,7 @@ async fn an_interruption_after_the_commit_still_reports_the_change(db: TestDatab
     assert_eq!(drain(&mut worker).await, ids(&messages));
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_claim_just_before_a_replay_holds_its_stream_is_noticed(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let messages = send_stream::<3>(&db).await;
@@ -105,7 +105,7 @@ async fn a_claim_just_before_a_replay_holds_its_stream_is_noticed(db: TestDataba
     assert_eq!(drain(&mut worker).await, [messages[2].id]);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_claim_during_a_park_takes_none_of_the_followers(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let [head, _, _] = send_stream(&db).await;
@@ -120,7 +120,7 @@ async fn a_claim_during_a_park_takes_none_of_the_followers(db: TestDatabase) {
     assert!(drain(&mut worker).await.is_empty());
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_undo_of_a_replay_warns_about_the_messages_behind_it(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let followed = send_stream::<2>(&db).await;
@@ -142,7 +142,7 @@ async fn the_undo_of_a_replay_warns_about_the_messages_behind_it(db: TestDatabas
     }
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_replay_does_not_reorder_the_projections_of_its_stream(db: TestDatabase) {
     let mut worker = start_worker(&db).await;
     let [first, second] = send_stream(&db).await;

@@ -41,7 +41,7 @@ fn dry_run(db: &TestDatabase, line: &str) -> Whizbang {
     change(db, &format!("{line} --dry-run --wide")).json_output()
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_dry_run_locks_nothing_that_could_be_claimed(db: TestDatabase) {
     let WaitingStream { dead_letter, head } = WaitingStream::insert(&db).await;
     let lockers = fetch_last_lockers(&db, "wh_outbox").await;
@@ -62,7 +62,7 @@ async fn a_dry_run_locks_nothing_that_could_be_claimed(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_dry_run_without_a_trial_locks_no_dead_letter(db: TestDatabase) {
     let WaitingStream { dead_letter, .. } = WaitingStream::insert(&db).await;
     let lockers = fetch_last_lockers(&db, "wh_dead_letters").await;
@@ -76,7 +76,7 @@ async fn a_dry_run_without_a_trial_locks_no_dead_letter(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(V0_4521, StandAlone))]
+#[suite::test(each_era(V0_4521, V0_8901))]
 async fn a_row_that_arrives_while_a_dry_run_waits_is_not_locked(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [dead] = send_stream(&db).await;
@@ -101,7 +101,7 @@ async fn a_row_that_arrives_while_a_dry_run_waits_is_not_locked(db: TestDatabase
     assert_eq!(fetch_last_lockers(&db, "wh_outbox").await, lockers);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_preview_says_how_a_replay_would_leave_the_dead_letter(db: TestDatabase) {
     let WaitingStream { dead_letter, .. } = WaitingStream::insert(&db).await;
     let line = format!("replay {dead_letter}");

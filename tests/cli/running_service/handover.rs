@@ -20,7 +20,7 @@ fn first_item(db: &TestDatabase, line: &str, status: i32) -> Value {
         .clone()
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_second_handover_is_skipped(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox().needs_decision()).await;
@@ -34,7 +34,7 @@ async fn a_second_handover_is_skipped(db: TestDatabase) {
     assert!(worker.claim(WorkTable::Inbox).await.is_empty());
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_hold_warns_that_it_cancels_a_handover(db: TestDatabase) {
     let mut screens = Screens::new();
     let _worker = Worker::start(&db).await;
@@ -50,7 +50,7 @@ async fn a_hold_warns_that_it_cancels_a_handover(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn giving_up_the_rest_leaves_a_handover_unless_its_status_is_named(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
     let replayed = db.insert(DeadLetter::inbox().needs_decision()).await;
@@ -79,7 +79,7 @@ async fn giving_up_the_rest_leaves_a_handover_unless_its_status_is_named(db: Tes
     assert_eq!(db.scalar::<Vec<uuid::Uuid>>(given_up).await.len(), 2);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_planned_give_up_by_filter_skips_a_later_handover(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox().needs_decision()).await;
@@ -98,7 +98,7 @@ async fn a_planned_give_up_by_filter_skips_a_later_handover(db: TestDatabase) {
     assert_eq!(first_item(&db, &by_id, 0)["result"], "done");
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn the_healing_job_sends_the_outbox_before_it_waits_for_the_inbox(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
     for letter in [
@@ -118,7 +118,7 @@ async fn the_healing_job_sends_the_outbox_before_it_waits_for_the_inbox(db: Test
     assert_eq!(matched, [Some(1), Some(2)]);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn undo_says_that_a_pending_dead_letter_is_not_withdrawn(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox()).await;
@@ -131,7 +131,7 @@ async fn undo_says_that_a_pending_dead_letter_is_not_withdrawn(db: TestDatabase)
     assert!(effect.contains("may still retry it"), "{effect}");
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_command_that_the_service_never_retries_can_be_replayed(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let unheard = |letter: Row, reason| letter.reason(reason).message_type("Shop.Unheard, Shop");

@@ -20,6 +20,7 @@ mod restarts;
 mod scan;
 mod set_aside;
 mod stopped_queue;
+mod unsent_letters;
 mod unsupported;
 mod waits;
 mod way_back;

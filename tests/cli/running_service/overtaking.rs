@@ -112,7 +112,7 @@ async fn store_together<const N: usize>(db: &TestDatabase, rows: [Row; N]) -> [U
     ids
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_park_holds_back_the_later_messages_of_its_store_call(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for park in ["park", "park --until +2h", "retry --at +2h"] {

@@ -22,7 +22,7 @@ fn rejected(code: u16, class_and_method: &str) -> Row {
 
 const PUBLISH: &str = "classId=60, methodId=40";
 
-#[suite::test(any_era(V0_1024, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_1024, V0_4521, V0_8901))]
 async fn a_rejected_publish_is_critical_until_its_message_is_parked(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
@@ -58,7 +58,7 @@ async fn other_errors_of_the_broker_prove_no_ongoing_loss(db: TestDatabase) {
     run(&db, "check rejected-publishes").expect_status(OK);
 }
 
-#[suite::test(any_era(V0_1024, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_1024, V0_4521, V0_8901))]
 async fn no_list_reassures_or_releases_the_followers(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
@@ -104,7 +104,7 @@ async fn a_parked_message_loses_nothing(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_1024, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_1024, V0_4521, V0_8901))]
 async fn a_replay_is_refused_until_the_rejection_is_old(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let failed = db.insert(rejected(404, PUBLISH)).await;
@@ -117,9 +117,10 @@ async fn a_replay_is_refused_until_the_rejection_is_old(db: TestDatabase) {
 
     assert_eq!(code(outbox, ""), "publishes-rejected");
     assert_ne!(code(inbox, ""), "publishes-rejected");
-    assert!(code(outbox, " --allow-lossy").is_null());
+    assert!(code(outbox, " --assume-broker-fixed").is_null());
+    assert_eq!(code(outbox, " --allow-lossy"), "publishes-rejected");
 
-    for verb in ["park", "unpark --allow-lossy"] {
+    for verb in ["park", "unpark --assume-broker-fixed"] {
         change(&db, &format!("{verb} {failed}"))
             .json_output()
             .run()
@@ -136,7 +137,7 @@ async fn a_replay_is_refused_until_the_rejection_is_old(db: TestDatabase) {
     assert!(code(outbox, "").is_null());
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn the_retries_of_dead_letters_are_reported_even_after_a_park(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     db.insert(DeadLetter::outbox()).await;

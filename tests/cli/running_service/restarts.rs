@@ -5,8 +5,7 @@ use uuid::Uuid;
 use crate::support::change::change;
 use crate::support::data::{DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
-use crate::support::housekeeping::{deploy, sweep};
+use crate::support::housekeeping::sweep;
 
 const NEXT_GENERATION: &str = "whizbang/0.901.0";
 
@@ -33,26 +32,6 @@ async fn a_retry_time_lasts_until_the_next_generation(db: TestDatabase) {
     assert!(is_due_soon(&db, letter).await);
 }
 
-#[suite::test(each_era(V0_962, V0_1024, StandAlone))]
-async fn a_hold_until_the_next_deploy_outlasts_a_restart(db: TestDatabase) {
-    let letter = || DeadLetter::outbox().column("error_fingerprint", "60eb09a6");
-    let pending = db.insert(letter()).await;
-    let needs_decision = db.insert(letter().needs_decision()).await;
-    let hold = || {
-        let line = format!("dlq hold {pending} {needs_decision} --until-deploy");
-        change(&db, &line).json_output().run().json()["summary"]["done"].clone()
-    };
-    assert_eq!(hold(), 2);
-    assert_eq!(hold(), 0);
-
-    sweep(&db, GENERATION).await;
-    assert!(!is_due_soon(&db, pending).await);
-    assert!(!is_due_soon(&db, needs_decision).await);
-
-    deploy(&db, NEXT_GENERATION).await;
-    assert!(is_due_soon(&db, pending).await);
-}
-
 #[suite::test(each_era(V0_1024, V0_4521))]
 async fn a_decision_warns_exactly_if_a_restart_can_end_it(db: TestDatabase) {
     const RUNNING: &str = "whizbang/0.4521.0+8c1f2e7d";
@@ -62,11 +41,10 @@ async fn a_decision_warns_exactly_if_a_restart_can_end_it(db: TestDatabase) {
 
     for (generation, decision, ends) in [
         ("unknown", RETRY_LATER, true),
-        ("unknown", "hold --until-deploy", db.era() == Era::V0_1024),
         ("unknown", "hold", false),
         (GENERATION, RETRY_LATER, true),
         (RUNNING, RETRY_LATER, false),
-        (RUNNING, "hold --until-deploy", false),
+        (RUNNING, "hold", false),
     ] {
         let letter = db
             .insert(DeadLetter::perspective().generation(generation))

@@ -70,7 +70,7 @@ async fn a_released_cohort_runs_in_order_and_undamaged(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn the_scan_leaves_a_replayed_dead_letter_alone(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = send_stream(&db).await;
@@ -88,7 +88,7 @@ async fn the_scan_leaves_a_replayed_dead_letter_alone(db: TestDatabase) {
     assert_eq!(db.scalar::<i32>(status_sql).await, 3);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox()).await;
@@ -133,7 +133,7 @@ async fn a_dead_letter_that_is_held_after_its_recovery_is_only_to_be_closed(db: 
     read("check dead-letters detached-letters").expect_status(0);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_dead_letter_that_is_swept_after_its_recovery_is_reported(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = send_stream(&db).await;
@@ -156,7 +156,7 @@ async fn a_dead_letter_that_is_swept_after_its_recovery_is_reported(db: TestData
     assert!(worker.claim(WorkTable::Outbox).await.is_empty());
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn no_change_leaves_a_pending_dead_letter_at_infinity(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = send_stream(&db).await;

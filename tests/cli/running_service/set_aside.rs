@@ -266,7 +266,7 @@ async fn a_park_goes_on_if_its_followers_cannot_be_set_aside(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn small_parks_change_nothing_else_until_they_add_up(db: TestDatabase) {
     let mut scheduled = Vec::new();
     for _ in 0..3 {
@@ -278,7 +278,7 @@ async fn small_parks_change_nothing_else_until_they_add_up(db: TestDatabase) {
     assert_eq!(scheduled, [1, 2, 43]);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_replay_behind_a_parked_message_is_set_aside(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();

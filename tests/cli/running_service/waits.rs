@@ -57,7 +57,7 @@ async fn a_replay_keeps_the_applications_schedule_but_no_backoff(db: TestDatabas
     }
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521))]
 async fn a_scheduled_message_is_looked_at_before_it_is_promoted(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();

@@ -90,7 +90,7 @@ async fn queue_rejected(db: &TestDatabase, destinations: &[&str]) -> Vec<Uuid> {
     ids
 }
 
-#[suite::test(each_era(V0_1024, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_1024, V0_4521, V0_8901))]
 async fn a_broker_that_is_half_fixed_loses_nothing(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let alone = queue_rejected(&db, &["orders"]).await;
@@ -291,14 +291,14 @@ async fn an_unpark_warns_once_and_says_when_it_is_due(db: TestDatabase) {
     queue_rejected(&db, &["parcels"]).await;
     confirm(&db, first_command(&run(&db, "overview")));
 
-    let unparked = confirm(&db, "unpark --table outbox --all --allow-lossy");
+    let unparked = confirm(&db, "unpark --table outbox --all --assume-broker-fixed");
 
     let (_, result) = unparked.stdout.split_once("[y/N]").unwrap();
     assert!(result.contains("be due in "), "{result}");
     screens.add(&unparked);
 }
 
-#[suite::test(any_era(V0_1024, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_1024, V0_4521, V0_8901))]
 async fn a_stream_with_a_colleagues_park_is_left_out(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let behind = queue_rejected(&db, &["orders"; 2]).await;
@@ -413,5 +413,5 @@ async fn no_step_releases_or_overtakes_a_colleagues_hold(db: TestDatabase) {
     let explained = run(&db, blocked.next_steps()[0]);
     assert_eq!(explained.next_steps()[0], format!("dlq show {letter}"));
     let unpark = run(&db, &format!("{} --dry-run", explained.next_steps()[1]));
-    unpark.assert_stderr_contains("will overtake the dead letters");
+    unpark.assert_stderr_contains("could run before an earlier message");
 }

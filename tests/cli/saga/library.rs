@@ -100,7 +100,7 @@ fn assert_monitoring_of_four_stuck_sagas(db: &TestDatabase) {
     run(db, "", &["check", "library-sagas"]).expect_status(1);
 }
 
-#[suite::test(quick, each_era)]
+#[suite::test(quick, each_era(V0_1024, V0_2603, V0_4521))]
 async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabase) {
     create_tables(&db).await;
     db.insert(Row::live_instance()).await;
@@ -235,7 +235,7 @@ async fn show_counts_the_items_and_names_what_blocks_them() {
 }
 
 #[suite::test]
-async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_configured() {
+async fn a_replay_for_an_ended_saga_is_refused_even_if_the_saga_is_not_configured() {
     let db = TestDatabase::new(Era::StandAlone).await;
     create_tables(&db).await;
     let ended = insert_saga(&db, json!(3), "1h").await;
@@ -290,12 +290,12 @@ async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_con
             .contains("Its saga")
     );
 
-    let warned = replay("", &late).expect_status(0).stdout;
+    let refusal = replay("", &late).expect_status(6);
+    refusal.assert_stderr_contains("dlq hold");
+    let refusal = refusal.stdout;
     assert!(
-        warned.contains(&format!(
-            "Its saga (BulkImport {ended}) has already ended as CompletedWithFailures"
-        )),
-        "{warned}"
+        refusal.contains("saga-closed") && refusal.contains(&ended.to_string()),
+        "{refusal}"
     );
     assert_eq!(contents().await, before);
 }

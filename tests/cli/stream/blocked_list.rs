@@ -16,8 +16,8 @@ use crate::support::worker::Worker;
 async fn blocked_streams_come_longest_waiting_first(db: TestDatabase) {
     let streams: Vec<Uuid> = (0..3).map(|_| Uuid::now_v7()).collect();
     for (stream, at) in streams.iter().zip(["-7m", "-9m", "-8m"]) {
-        db.insert(Row::outbox().stream(*stream).at(at).scheduled_in("3m"))
-            .await;
+        let head = Row::outbox().stream(*stream).at(at).failed("boom");
+        db.insert(head.scheduled_in("3m")).await;
         db.insert(Row::outbox().stream(*stream).at("-1m")).await;
         db.insert(Row::outbox().at(at)).await;
     }

@@ -18,7 +18,7 @@ const AT_MOST_ONCE: i32 = 1;
 
 /// Facts §4: one waiting message without a stream and with an interactive priority starves the
 /// others.
-#[suite::test(any_era(V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_2603, V0_4521, V0_8901))]
 async fn a_message_that_starves_the_inbox_is_named_with_its_remedy(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let other = db.insert(Row::inbox()).await.to_string();
@@ -66,7 +66,7 @@ async fn a_message_that_starves_the_inbox_is_named_with_its_remedy(db: TestDatab
     assert_eq!(worker.claim(WorkTable::Inbox).await.len(), 1);
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn an_inbox_runs_past_a_parked_row(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
@@ -138,7 +138,7 @@ async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any(db: T
 }
 
 /// Each cause for an inbox row is reported with the row's state and the reason for it.
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
     let mut screens = Screens::new();
     let keep_alive = |row: Row| row.column("last_heartbeat_at", time("1h"));

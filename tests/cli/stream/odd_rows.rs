@@ -112,7 +112,7 @@ async fn the_where_flag_says_when_it_hits_its_limit(db: TestDatabase) {
     add_screen();
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();

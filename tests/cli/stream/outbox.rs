@@ -128,7 +128,7 @@ async fn further_blockers_keep_blocking(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_mere_lease_does_not_block_an_outbox(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -164,7 +164,7 @@ async fn a_mere_lease_does_not_block_an_outbox(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521))]
 async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();

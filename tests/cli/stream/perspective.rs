@@ -97,7 +97,7 @@ async fn a_blocked_perspective_leaves_the_others_alone(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_finished_projection_row_with_a_later_schedule_blocks(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();

@@ -97,7 +97,7 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
 }
 
 /// In a stream with rows in every state, a worker claims exactly those that are shown as free.
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn the_states_shown_are_what_a_claim_takes(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let gone = db.insert(Row::gone_instance()).await;

@@ -18,7 +18,8 @@ async fn replay_many(db: &TestDatabase, count: usize) -> String {
     db.execute(&format!(
         "INSERT INTO wh_dead_letters
          SELECT (jsonb_populate_record(d, jsonb_build_object(
-             'dead_letter_id', gen_random_uuid(), 'source_id', gen_random_uuid(),
+             'dead_letter_id', gen_random_uuid(),
+             'source_id', overlay(gen_random_uuid()::text PLACING '7' FROM 15),
              'stream_id', ('00000000-0000-4000-8000-' || lpad((g % 20)::text, 12, '0'))))).*
          FROM wh_dead_letters AS d, generate_series(2, {count}) AS g
            WHERE d.dead_letter_id = '{template}'"

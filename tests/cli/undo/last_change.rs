@@ -6,7 +6,7 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_bare_undo_takes_the_last_change_of_the_same_actor(db: TestDatabase) {
     let mut screens = Screens::new();
     let first = db.insert(Row::outbox()).await.to_string();
@@ -63,7 +63,7 @@ async fn a_bare_undo_takes_the_last_change_of_the_same_actor(db: TestDatabase) {
         .expect_status(6);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
     let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();

@@ -7,6 +7,7 @@ use super::{
     BODY, OVERRIDES, export_and_delete, message_tables, run_change, run_change_with_stdin,
     skip_reason, totals, undo,
 };
+use crate::support::change::make_change;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -190,7 +191,7 @@ async fn an_operation_is_undone_once(db: TestDatabase) {
     assert_eq!(totals(&again), [2, 0, 2, 0, 0]);
 
     let parked: i64 = db
-        .scalar("SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'")
+        .scalar("SELECT count(*) FROM wh_outbox WHERE scheduled_for > '9000-01-01'")
         .await;
 
     assert_eq!(parked, 2);
@@ -238,4 +239,23 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
         .to_owned();
     let refused = undo(&db, &planned, &[]).expect_status(6);
     refused.assert_stderr_contains(&format!("operation cancel {planned}"));
+}
+
+#[suite::test(quick, each_era(V0_4521, V0_8901))]
+async fn an_unknown_order_stops_no_undo(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    let letter = db.insert(DeadLetter::outbox_since_0_2624()).await;
+    let row = db.insert(Row::outbox().failed("boom")).await;
+
+    for line in [
+        format!("dlq give-up {letter}"),
+        format!("dlq hold {letter}"),
+        format!("promote {row} --generation 1"),
+    ] {
+        let operation = make_change(&db, &line);
+        make_change(&db, &format!("undo {operation}"));
+    }
+
+    let pending = "SELECT array_agg(dead_letter_id) FROM wh_dead_letters WHERE recovery_status = 0";
+    assert_eq!(db.scalar::<Vec<Uuid>>(pending).await, [letter]);
 }

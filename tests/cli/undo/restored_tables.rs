@@ -61,7 +61,7 @@ async fn assert_undo_restores_despite(
         .expect_status(0);
 }
 
-#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     let steps: [&[&str]; 6] = [
@@ -106,7 +106,7 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
     }
 }
 
-#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
     let message = db.insert(Row::inbox()).await;
     db.execute("DELETE FROM wh_message_deduplication").await;
@@ -300,7 +300,7 @@ async fn an_undone_replay_leaves_no_superseded_dead_letter_to_a_hazardous_retry(
     assert_eq!(db.scalar::<i64>(due_sql).await, 0);
 }
 
-#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
     let pending = db.insert(DeadLetter::outbox()).await.to_string();
     let held = db.insert(DeadLetter::outbox().on_hold()).await.to_string();
@@ -315,9 +315,8 @@ async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
         .to_string();
 
     // Their undo hands a dead letter back to the service.
-    let stops: [&[&str]; 4] = [
+    let stops: [&[&str]; 3] = [
         &["dlq", "hold", &pending],
-        &["dlq", "hold", "--until-deploy", &pending],
         &["dlq", "give-up", &pending],
         &["dlq", "hold", "--status", "undecided"],
     ];
@@ -342,7 +341,7 @@ async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
     const PENDING: i32 = 0;
     const RECOVERING: i32 = 1;
@@ -413,7 +412,7 @@ async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
     assert_undo_restores_with(&db, &[&args[..], &OVERRIDES[..]].concat(), BODY).await;
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
     for table in WorkTable::ALL {
         db.insert(table.dead_letter().at("-1h")).await;

@@ -9,7 +9,7 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
     let mut screens = Screens::new();
     let schedule = db.insert(Row::schedule(1)).await;
@@ -62,7 +62,7 @@ async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
     assert_eq!(db.scalar::<i32>(&attempts_sql).await, 0);
 }
 
-#[suite::test(each_era(V0_4521, StandAlone))]
+#[suite::test(each_era(V0_4521, V0_8901))]
 async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     let plan = |operation: &str| {
@@ -108,7 +108,7 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
     }
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_requested_rewind_stays_and_that_is_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     for (version, later) in [(1, true), (3, false)] {

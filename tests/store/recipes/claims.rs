@@ -35,7 +35,12 @@ async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let at = time("-5m");
     scene
-        .add(scene.next_row(WorkTable::Outbox).at(&at).parked())
+        .add(
+            scene
+                .next_row(WorkTable::Outbox)
+                .at(&at)
+                .scheduled_in("infinity"),
+        )
         .await;
     scene.add(scene.next_row(WorkTable::Outbox).at(&at)).await;
     scene.add(scene.next_row(WorkTable::Outbox).at(&at)).await;
@@ -49,7 +54,9 @@ async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
 )]
 async fn nothing_blocks_an_inbox_row(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
-    scene.add(scene.next_row(WorkTable::Inbox).parked()).await;
+    scene
+        .add(scene.next_row(WorkTable::Inbox).scheduled_in("infinity"))
+        .await;
     scene.add(scene.next_row(WorkTable::Inbox)).await;
     scene.add(scene.next_row(WorkTable::Inbox)).await;
 
@@ -205,10 +212,20 @@ async fn an_inbox_row_without_state_is_lost_when_it_is_moved(db: TestDatabase) {
 async fn maintenance_deletes_what_is_parked_in_the_inbox(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene
-        .add(scene.next_row(WorkTable::Inbox).parked().at("-8d"))
+        .add(
+            scene
+                .next_row(WorkTable::Inbox)
+                .scheduled_in("infinity")
+                .at("-8d"),
+        )
         .await;
     scene
-        .add(scene.next_row(WorkTable::Inbox).parked().at("-6d"))
+        .add(
+            scene
+                .next_row(WorkTable::Inbox)
+                .scheduled_in("infinity")
+                .at("-6d"),
+        )
         .await;
 
     scene.db.execute("SELECT perform_maintenance()").await;

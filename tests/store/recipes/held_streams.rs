@@ -401,7 +401,7 @@ async fn a_handover_rewrites_the_owner_of_parked_rows_too(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene.own_all_partitions().await;
     for table in WorkTable::ALL {
-        scene.add(table.row().parked()).await;
+        scene.add(table.row().scheduled_in("infinity")).await;
     }
     let successor = Worker::start(&scene.db).await.instance();
 

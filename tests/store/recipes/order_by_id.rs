@@ -26,7 +26,12 @@ impl Scene {
         for event in events {
             let row = event.inbox_row().at(&format!("-{}s", 10 - event.number));
             let is_parked = parked == Some(event.number);
-            db.insert(if is_parked { row.parked() } else { row }).await;
+            db.insert(if is_parked {
+                row.scheduled_in("infinity")
+            } else {
+                row
+            })
+            .await;
         }
 
         let mut scene = Self::of(db, events).await;

@@ -242,7 +242,7 @@ async fn a_message_that_must_run_only_once_comes_back_parked_from_0_2624_on(db: 
             scene
                 .next_row(WorkTable::Outbox)
                 .occurrence_of(Uuid::now_v7(), 1)
-                .parked(),
+                .scheduled_in("infinity"),
         )
         .await;
 

@@ -520,8 +520,12 @@ async fn recovery_accepts_messages_that_can_never_run(db: TestDatabase) {
 #[suite::test(quick, each_era(StandAlone, V0_8901))]
 async fn maintenance_dead_letters_exhausted_inbox_rows_and_recovery_unparks_them(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
-    let exhausted = scene.add(Row::inbox().parked().attempts(11)).await;
-    scene.add(Row::inbox().parked().attempts(10)).await;
+    let exhausted = scene
+        .add(Row::inbox().scheduled_in("infinity").attempts(11))
+        .await;
+    scene
+        .add(Row::inbox().scheduled_in("infinity").attempts(10))
+        .await;
 
     let stuck = "SELECT message_id FROM find_stuck_inbox_rows(10, 500)";
     assert_eq!(scene.fetch_rows(stuck).await, json!([[exhausted]]));

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::NoteAuthor;
-use super::purge::OwnerGuard;
 use super::rule::DeadLetterRule;
-use crate::changes::Release;
+use crate::changes::Route;
 use crate::changes::verbs::dead_letters;
+use crate::changes::verbs::guards::flags::OwnerGuard;
 use crate::changes::verbs::guards::handover;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::effect::Effect;
@@ -48,7 +48,7 @@ impl DeadLetterRule for GiveUpVerb {
         Some(MessageStop::GiveUp)
     }
 
-    fn hands_over(&self, _: &ResolvedLetter) -> Option<Release> {
+    fn hands_over(&self, _: &ResolvedLetter) -> Option<Route> {
         None
     }
 
@@ -179,7 +179,8 @@ impl DeadLetterRule for GiveUpVerb {
     ) -> Result<Vec<ItemOutcome>> {
         let decision = OperatorDecision::GiveUp;
         let disposition = Disposition::MARK_PERMANENTLY_FAILED;
-        dead_letters::apply_stop(tx, items, decision, disposition, &self.author).await
+        let note = self.author.to_note(tx);
+        dead_letters::apply_stop(tx, items, decision, disposition, &note).await
     }
 }
 

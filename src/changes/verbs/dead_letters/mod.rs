@@ -31,7 +31,6 @@ use crate::domain::replay::choice::replay_table;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::flags::recorded::overrides;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::operator::images;
@@ -45,15 +44,6 @@ use crate::store::{AuditedTx, ReadTx};
 
 /// The flag that includes dead letters given up by an operator or by the service.
 pub const OVERRIDE_DISPOSITION: &str = "--override-disposition";
-
-overrides! {
-    // For verbs that can reverse a final decision.
-    #[command(next_help_heading = "Guards")]
-    pub struct DispositionGuard {
-        /// Include dead letters that were given up
-        override_disposition = "override-disposition",
-    }
-}
 
 /// The actor of a decision, and the line that is appended to the notes of its dead letters.
 pub struct NoteAuthor {
@@ -373,14 +363,13 @@ async fn apply_stop(
     items: &[(i32, &PlannedItem<ResolvedLetter>)],
     decision: OperatorDecision,
     disposition: Disposition,
-    author: &NoteAuthor,
+    note: &OperatorNote,
 ) -> Result<Vec<ItemOutcome>> {
-    let note = author.to_note(tx);
-    let mut outcomes = apply_decision(tx, items, decision, disposition, &note, |_| None).await?;
+    let mut outcomes = apply_decision(tx, items, decision, disposition, note, |_| None).await?;
     let decided = outcomes
         .iter_mut()
         .filter_map(|outcome| Some((outcome.target.as_ref()?.dead_letter_id?, outcome)));
-    older::decide_too(tx, decided.collect(), decision, disposition, &note).await?;
+    older::decide_too(tx, decided.collect(), decision, disposition, note).await?;
     Ok(outcomes)
 }
 

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::NoteAuthor;
 use super::rule::DeadLetterRule;
-use crate::changes::Release;
+use crate::changes::Route;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
@@ -33,7 +33,7 @@ impl DeadLetterRule for NoteVerb {
     /// The outcome of a recovery is worth recording.
     const ACCEPTS_RECOVERED: bool = true;
 
-    fn hands_over(&self, _: &ResolvedLetter) -> Option<Release> {
+    fn hands_over(&self, _: &ResolvedLetter) -> Option<Route> {
         None
     }
 

@@ -10,9 +10,10 @@ use uuid::Uuid;
 use super::dead_letter_ids;
 use super::rule::DeadLetterRule;
 use crate::base::duration::format_exact;
-use crate::changes::Release;
+use crate::changes::Route;
 use crate::changes::not_done;
 use crate::changes::verbs::dead_letters;
+use crate::changes::verbs::guards::flags::OwnerGuard;
 use crate::changes::verbs::guards::handover;
 use crate::changes::{done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
@@ -21,19 +22,10 @@ use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::replay::choice::is_unrecovered;
 use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
-use crate::flags::recorded::overrides;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::progress::{self, CollectiveProgress};
 use crate::store::service::writes::purges;
 use crate::store::{AuditedTx, ReadTx};
-
-overrides! {
-    #[command(next_help_heading = "Guards")]
-    pub struct OwnerGuard {
-        /// Include dead letters that may belong to another service
-        assume_own = "assume-own",
-    }
-}
 
 #[derive(Deserialize, Serialize)]
 pub struct PurgeOptions {
@@ -68,7 +60,7 @@ impl DeadLetterRule for PurgeVerb {
     const ACTION: ChangeAction = ChangeAction::Purge;
     const ACCEPTS_RECOVERED: bool = true;
 
-    fn hands_over(&self, _: &ResolvedLetter) -> Option<Release> {
+    fn hands_over(&self, _: &ResolvedLetter) -> Option<Route> {
         None
     }
 

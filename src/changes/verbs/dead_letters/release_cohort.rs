@@ -9,9 +9,10 @@ use serde_json::{Value, json};
 use super::NoteAuthor;
 use super::rule::DeadLetterRule;
 use crate::base::duration::format_exact;
-use crate::changes::Release;
+use crate::changes::Route;
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
+use crate::changes::verbs::guards::flags::HandoverGuard;
+use crate::changes::verbs::guards::handover::{self, Handover, RecoveryAttempts};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode};
@@ -42,8 +43,14 @@ impl DeadLetterRule for ReleaseCohortVerb {
     /// There is a single chunk, because the service releases a cohort completely or not at all.
     const CHUNK_SIZE: u32 = i32::MAX.unsigned_abs();
 
-    fn hands_over(&self, _: &ResolvedLetter) -> Option<Release> {
-        Some(Release::Revived)
+    fn hands_over(&self, _: &ResolvedLetter) -> Option<Route> {
+        let requeue = if self.options.stagger_seconds > 0 {
+            RequeueTime::AtRandom
+        } else {
+            RequeueTime::AtNextScan
+        };
+        let attempts = RecoveryAttempts::Reset;
+        Some(Route::Handover(Handover { requeue, attempts }))
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -88,13 +95,6 @@ impl DeadLetterRule for ReleaseCohortVerb {
             item.effects.push(effect.clone());
             item.effects.extend(handover::describe_scan(step));
         }
-
-        let requeue_time = if self.options.stagger_seconds > 0 {
-            RequeueTime::AtRandom
-        } else {
-            RequeueTime::AtNextScan
-        };
-        handover::check(tx, &mut planned, requeue_time, RecoveryAttempts::Reset).await?;
 
         Ok(planned)
     }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::changes::engine::side_effects;
-use crate::changes::verbs::guards::rerun;
+use crate::changes::verbs::guards::purged;
 use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done, moved};
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::effect::Effect;
@@ -57,7 +57,7 @@ impl Verb for RestoreVerb {
             });
         }
 
-        rerun::refuse_unless_unpurged(tx, &mut planned).await?;
+        purged::refuse_unless_unpurged(tx, &mut planned).await?;
         Ok(planned)
     }
 

@@ -4,12 +4,13 @@ use std::cell::Cell;
 
 use serde_json::{Value, json};
 
+use super::NoteAuthor;
 use super::rule::DeadLetterRule;
-use super::{DispositionGuard, NoteAuthor};
 use crate::base::instant::Instant;
-use crate::changes::Release;
+use crate::changes::Route;
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
+use crate::changes::verbs::guards::flags::{DispositionGuard, HandoverGuard};
+use crate::changes::verbs::guards::handover::{self, Handover, RecoveryAttempts};
 use crate::changes::verbs::work_rows::retry::RetryOptions;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::RECOVERY_IS_BEHIND;
@@ -18,7 +19,6 @@ use crate::domain::no_op::NoOp;
 use crate::domain::objection::Warning;
 use crate::domain::postponement::ChangeEffect;
 use crate::domain::recovery_policy::{PolicyStep, policy_for};
-use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::flags::time::FutureTime;
@@ -43,8 +43,10 @@ impl DeadLetterRule for RetryByServiceVerb {
 
     const ACTION: ChangeAction = ChangeAction::RetryByService;
 
-    fn hands_over(&self, _: &ResolvedLetter) -> Option<Release> {
-        Some(Release::Revived)
+    fn hands_over(&self, _: &ResolvedLetter) -> Option<Route> {
+        Some(Route::Handover(Handover::at_next_scan(
+            RecoveryAttempts::ResetForInbox,
+        )))
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -128,14 +130,6 @@ impl DeadLetterRule for RetryByServiceVerb {
                 ));
             }
         }
-
-        handover::check(
-            tx,
-            &mut planned,
-            RequeueTime::AtNextScan,
-            RecoveryAttempts::ResetForInbox,
-        )
-        .await?;
 
         Ok(planned)
     }

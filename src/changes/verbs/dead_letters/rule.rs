@@ -5,11 +5,11 @@ use serde_json::{Value, json};
 use super::{find, find_unrecovered, lock};
 use crate::base::instant::Instant;
 use crate::changes::engine::bulk::DEFAULT_CHUNK_SIZE;
-use crate::changes::verbs::guards::handover::unrecovered_dead_letter_id;
-use crate::changes::{ItemBatch, Locks, OnLocked, Release, RunnableMessage, Verb};
+use crate::changes::{ItemBatch, Locks, OnLocked, Route, RunnableMessage, Verb};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::postponement::Postponement;
-use crate::domain::rerun::{MessageSource, RerunRoute};
+use crate::domain::replay::choice::is_unrecovered;
+use crate::domain::rerun::MessageSource;
 use crate::domain::saga::closed::MessageStop;
 use crate::error::Result;
 use crate::store::operator::bulk::MemberSelection;
@@ -34,7 +34,7 @@ pub trait DeadLetterRule {
     const CHUNK_SIZE: u32 = DEFAULT_CHUNK_SIZE;
 
     /// How the service may recover the dead letter after the change, if it may.
-    fn hands_over(&self, facts: &Self::Facts) -> Option<Release>;
+    fn hands_over(&self, facts: &Self::Facts) -> Option<Route>;
 
     /// By default, a change replaces every earlier decision.
     fn ended_postponements(&self, facts: &Self::Facts) -> Vec<Postponement> {
@@ -124,9 +124,11 @@ impl<R: DeadLetterRule> Verb for R {
     }
 
     fn makes_runnable<'i>(&self, item: &'i PlannedItem<R::Facts>) -> Option<RunnableMessage<'i>> {
-        let source = MessageSource::DeadLetter(unrecovered_dead_letter_id(item)?);
-        let release = self.hands_over(item.facts.as_ref()?)?;
-        Some(RunnableMessage::new(source, RerunRoute::Recovery).released_as(release))
+        let facts = item.facts.as_ref()?;
+        let resolved = facts.as_ref();
+        let source = MessageSource::DeadLetter(resolved.letter.dead_letter_id);
+        let message = RunnableMessage::new(source, self.hands_over(facts)?).with_letter(resolved);
+        is_unrecovered(&resolved.letter).then_some(message)
     }
 
     fn ended_postponements(&self, item: &PlannedItem<R::Facts>) -> Vec<Postponement> {

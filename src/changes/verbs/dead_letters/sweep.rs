@@ -6,13 +6,13 @@ use uuid::Uuid;
 
 use super::rule::DeadLetterRule;
 use super::{NoteAuthor, dead_letter_id};
-use crate::changes::Release;
+use crate::changes::Route;
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
+use crate::changes::verbs::guards::flags::HandoverGuard;
+use crate::changes::verbs::guards::handover::{self, Handover, RecoveryAttempts};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::objection::{Objection, ObjectionCode};
-use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::service::dead_letters::ResolvedLetter;
@@ -35,8 +35,10 @@ impl DeadLetterRule for SweepVerb {
 
     const ACTION: ChangeAction = ChangeAction::Sweep;
 
-    fn hands_over(&self, _: &ResolvedLetter) -> Option<Release> {
-        Some(Release::Revived)
+    fn hands_over(&self, _: &ResolvedLetter) -> Option<Route> {
+        Some(Route::Handover(Handover::at_next_scan(
+            RecoveryAttempts::Kept,
+        )))
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -75,14 +77,6 @@ impl DeadLetterRule for SweepVerb {
             let step = RecoveryAttempts::Kept.next_step(tx.rules(), letter);
             item.effects.extend(handover::describe_scan(step));
         }
-
-        handover::check(
-            tx,
-            &mut planned,
-            RequeueTime::AtNextScan,
-            RecoveryAttempts::Kept,
-        )
-        .await?;
 
         Ok(planned)
     }

@@ -2,16 +2,17 @@
 //!
 //! If it ends the operator's own hold, the decisions of others still apply.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
+use super::NoteAuthor;
 use super::rule::DeadLetterRule;
-use super::{DispositionGuard, NoteAuthor};
 use crate::base::instant::Instant;
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::{self, HandoverGuard, RecoveryAttempts};
-use crate::changes::{Release, moved};
+use crate::changes::verbs::guards::flags::{DispositionGuard, HandoverGuard};
+use crate::changes::verbs::guards::handover::{self, Handover, RecoveryAttempts};
+use crate::changes::{Route, moved};
 use crate::domain::audit_record::SharedFields;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::dead_letter::NextRecovery;
@@ -20,7 +21,6 @@ use crate::domain::no_op::NoOp;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::{Postponement, PostponementKind};
 use crate::domain::recovery_policy::next_step;
-use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::Disposition;
 use crate::domain::stop::Releaser;
 use crate::error::Result;
@@ -76,33 +76,6 @@ impl UnholdVerb {
             covered: remaining,
         }
     }
-
-    /// Adds the objections and warnings for the dead letters that go to the service.
-    async fn check_handover(
-        &self,
-        tx: &mut ReadTx<'_>,
-        planned: &mut [PlannedItem<HeldLetter>],
-    ) -> Result<()> {
-        // The checks skip items without facts. Restored items need none, because a colleague has
-        // already accepted the risks.
-        let take_if_restored =
-            |item: &mut PlannedItem<HeldLetter>| item.facts.take_if(|it| it.restored.is_some());
-        let restored = Vec::from_iter(planned.iter_mut().map(take_if_restored));
-
-        let attempts = RecoveryAttempts::Kept;
-        handover::check(tx, planned, RequeueTime::AtNextScan, attempts).await?;
-
-        // A restored dead letter stays behind, so its followers would still overtake it.
-        let staying = restored.iter().flatten();
-        let staying = BTreeSet::from_iter(staying.map(|it| it.resolved.letter.dead_letter_id));
-        for (item, restored) in planned.iter_mut().zip(restored) {
-            for objection in &mut item.objections {
-                objection.lapses_with.take_if(|id| staying.contains(id));
-            }
-            item.facts = item.facts.take().or(restored);
-        }
-        Ok(())
-    }
 }
 
 impl DeadLetterRule for UnholdVerb {
@@ -110,9 +83,15 @@ impl DeadLetterRule for UnholdVerb {
 
     const ACTION: ChangeAction = ChangeAction::Unhold;
 
-    fn hands_over(&self, held: &HeldLetter) -> Option<Release> {
-        let stays_stopped = held.restored.as_ref().is_some_and(|it| it.kind.is_stop());
-        (!stays_stopped).then_some(Release::Revived)
+    fn hands_over(&self, held: &HeldLetter) -> Option<Route> {
+        match &held.restored {
+            None => Some(Route::Handover(Handover::at_next_scan(
+                RecoveryAttempts::Kept,
+            ))),
+            Some(restored) if restored.kind.is_stop() => None,
+            // A colleague has already accepted the risks.
+            Some(_) => Some(Route::LaterRecovery),
+        }
     }
 
     fn ended_postponements(&self, held: &HeldLetter) -> Vec<Postponement> {
@@ -167,7 +146,6 @@ impl DeadLetterRule for UnholdVerb {
             planned.push(item);
         }
 
-        self.check_handover(tx, &mut planned).await?;
         Ok(planned)
     }
 
@@ -286,7 +264,7 @@ impl HeldLetter {
                 ),
                 "The service retries them later, as scheduled before the hold.",
             )),
-            // `check_handover` leaves these out.
+            // The guards describe only a new handover.
             _ if self.restored.is_some() && !step.is_retry() => handover::policy_risk(step),
             _ => handover::describe_scan(step),
         }

@@ -1,16 +1,14 @@
 //! Objections and warnings for handing dead letters to the service's own recovery.
 //!
-//! `unhold`, `retry-by-service`, `sweep` and `release-cohort` hand over at once, and
-//! `hold --until-deploy` does so later. The service takes whatever is in its table, without
-//! checking who owns a message or whether it may run again.
+//! `unhold`, `retry-by-service`, `sweep` and `release-cohort` hand them over. The service takes
+//! whatever is in its table, without checking who owns a message or whether it may run again.
 //!
 //! A *rival* is another dead letter from which the same message could also run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
-use super::rerun;
 use crate::domain::change::PlannedItem;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::effect::Effect;
@@ -25,12 +23,10 @@ use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::replay::objections::{already_ran_objection, ownership_objection};
 use crate::domain::replay::ownership::DeadLetterOwner;
 use crate::domain::rerun::{
-    RerunRoute, at_most_once_objection, damaging_retry_objection, object_if_edited,
-    refused_row_objection,
+    at_most_once_objection, damaging_retry_objection, object_if_edited, refused_row_objection,
 };
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::flags::recorded::overrides;
 use crate::invocation::suggest::command;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::{
@@ -38,145 +34,139 @@ use crate::store::service::dead_letters::{
 };
 use crate::store::service::messages::rerun::fetch_for_dead_letters;
 
-overrides! {
-    // Flags of verbs after which the service may run a message again.
-    #[command(next_help_heading = "Guards")]
-    pub struct HandoverGuard {
-        /// Include scheduled messages that must run only once; they may run a second time
-        break_at_most_once = "break-at-most-once",
-        /// Include dead letters that may belong to another service
-        assume_own = "assume-own",
-        /// Include messages that were requeued before; they have probably run, and run again
-        again = "again",
-        /// Include messages that would run before an earlier dead letter of their stream, or after
-        /// newer messages
-        allow_out_of_order = "allow-out-of-order",
-        /// Include messages if nothing shows whether newer ones of their stream have already run
-        allow_unknown_order = "allow-unknown-order",
-        /// Include messages that the service's retry would damage, whose receptors would be
-        /// skipped, or that the broker could lose
-        allow_lossy = "allow-lossy",
-        /// Include messages of sagas that have ended or were compensated
-        include_closed_sagas = "include-closed-sagas",
-    }
+/// When and how the service gets the dead letters of a decision.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Handover {
+    pub requeue: RequeueTime,
+    pub attempts: RecoveryAttempts,
 }
 
-/// Adds the objections of [`object`], and warns about the service's next recovery step and what
-/// that step loses.
-pub async fn check<F: AsRef<ResolvedLetter>>(
-    tx: &mut ReadTx<'_>,
-    planned: &mut [PlannedItem<F>],
-    requeue: RequeueTime,
-    attempts: RecoveryAttempts,
-) -> Result<()> {
-    object(tx, planned, requeue, attempts).await?;
-    let rules = tx.rules();
+impl Handover {
+    pub fn at_next_scan(attempts: RecoveryAttempts) -> Self {
+        Self {
+            requeue: RequeueTime::AtNextScan,
+            attempts,
+        }
+    }
 
-    for item in planned {
+    pub fn requeue_time(self, rules: Rules, letter: &DeadLetter) -> RequeueTime {
+        match self.attempts.next_step(rules, letter) {
+            PolicyStep::Recover { .. } => self.requeue,
+            PolicyStep::End { .. } => RequeueTime::Never,
+        }
+    }
+
+    /// Objects if the message may belong to another service, could run twice or would be damaged.
+    /// Warns about the service's next step, and what that loses.
+    pub fn check<F>(
+        self,
+        item: &mut PlannedItem<F>,
+        resolved: &ResolvedLetter,
+        second_runs: &SecondRuns,
+        rules: Rules,
+    ) {
+        let letter = &resolved.letter;
+        let step = self.attempts.next_step(rules, letter);
+
+        item.objections.extend(second_runs.object_to_owner(letter));
+        object_if_edited(&mut item.objections, resolved.edited_copy);
+        item.objections.extend(second_runs.obstacles(letter));
+        item.objections.extend(second_runs.objections(resolved));
+        if step.is_retry() {
+            item.objections.extend(object_to_damage(rules, resolved));
+        }
+
         // The warnings suggest a replay, which is no help if an objection cannot be overridden.
-        if let Some(resolved) = item.facts.as_ref().map(AsRef::as_ref)
-            && item.objections.iter().all(|it| it.flag.is_some())
-        {
-            let risk = describe_recovery_risk(rules, &resolved.letter);
-            let step = attempts.next_step(rules, &resolved.letter);
+        if item.objections.iter().all(|it| it.flag.is_some()) {
+            let risk = describe_recovery_risk(rules, letter);
             item.warnings
                 .extend(describe_consequences(rules, resolved, step, risk));
             item.effects.extend(policy_risk(step));
-            item.effects
-                .extend(describe_way_out(rules, &resolved.letter, step));
+            item.effects.extend(describe_way_out(rules, letter, step));
         }
     }
-    Ok(())
 }
 
-/// Objects to the messages that would run out of order, and adds the objections of
-/// [`add_objections`].
-pub async fn object<F: AsRef<ResolvedLetter>>(
-    tx: &mut ReadTx<'_>,
-    planned: &mut [PlannedItem<F>],
-    requeue: RequeueTime,
-    attempts: RecoveryAttempts,
-) -> Result<()> {
-    let rules = tx.rules();
-    let requeue = |item: &PlannedItem<F>| {
-        let letter = &item.facts.as_ref()?.as_ref().letter;
-        Some(match attempts.next_step(rules, letter) {
-            PolicyStep::Recover { .. } => requeue,
-            PolicyStep::End { .. } => RequeueTime::Never,
+/// The evidence on whether the messages of a batch of dead letters would run twice, and whose they
+/// are.
+pub struct SecondRuns {
+    batch: Vec<Uuid>,
+    /// All dead letters of the messages.
+    owners: BTreeMap<Uuid, DeadLetterCandidate>,
+    unreadable: Vec<UnreadableLetter>,
+    in_work_table: BTreeMap<Uuid, RowInWork>,
+    /// Those that were requeued before, and whose messages have probably run.
+    have_run: BTreeSet<Uuid>,
+    has_several_services: bool,
+}
+
+impl SecondRuns {
+    pub async fn read(
+        tx: &mut ReadTx<'_>,
+        letters: replay_owners::ReplayCandidates,
+        batch: Vec<Uuid>,
+    ) -> Result<Self> {
+        let in_work_table = dead_letters::find_back_in_work(tx, &batch).await?;
+        let mut requeued = dead_letters::find_requeued_before(tx, &batch).await?;
+        requeued.retain(|_, is_queued| !*is_queued);
+        let evidence = fetch_for_dead_letters(tx, requeued.keys().copied().collect()).await?;
+        requeued.retain(|id, _| {
+            evidence
+                .get(id)
+                .is_none_or(|it| it.completed != Some(false))
+        });
+
+        Ok(Self {
+            batch,
+            owners: by_dead_letter(letters.candidates),
+            unreadable: letters.unreadable,
+            in_work_table,
+            have_run: requeued.into_keys().collect(),
+            has_several_services: tx.capabilities().services.len() > 1,
         })
-    };
-
-    let route = RerunRoute::Recovery;
-    let history =
-        rerun::check_order(tx, planned, route, requeue, unrecovered_dead_letter_id).await?;
-    add_objections(tx, planned, history.letters, attempts).await
-}
-
-/// Objects to messages that may belong to another service, could run twice, must run at most once,
-/// or would be damaged by the service's retry.
-pub async fn add_objections<F: AsRef<ResolvedLetter>>(
-    tx: &mut ReadTx<'_>,
-    planned: &mut [PlannedItem<F>],
-    letters: replay_owners::ReplayCandidates,
-    attempts: RecoveryAttempts,
-) -> Result<()> {
-    let rules = tx.rules();
-    let has_several_services = tx.capabilities().services.len() > 1;
-    let owners = by_dead_letter(letters.candidates);
-    let ids: Vec<Uuid> = dead_letters_in(planned)
-        .map(|letter| letter.dead_letter_id)
-        .collect();
-    let in_work_table = dead_letters::find_back_in_work(tx, &ids).await?;
-    let still_queued = dead_letters::find_requeued_before(tx, &ids).await?;
-    let have_left_queue = still_queued.iter().filter(|(_, is_queued)| !**is_queued);
-    let evidence = fetch_for_dead_letters(tx, have_left_queue.map(|(id, _)| *id).collect()).await?;
-
-    for item in planned {
-        let Some(resolved) = item.facts.as_ref().map(AsRef::as_ref) else {
-            continue;
-        };
-
-        let letter = &resolved.letter;
-        let owner = owners.get(&letter.dead_letter_id);
-        item.objections.extend(
-            owner.and_then(|candidate| ownership_objection(candidate, has_several_services)),
-        );
-
-        object_if_edited(&mut item.objections, resolved.edited_copy);
-        match in_work_table.get(&letter.dead_letter_id) {
-            Some(RowInWork::Live) => item.objections.push(already_requeued_objection(letter)),
-            Some(RowInWork::Refused) => item.objections.push(refused_row_objection()),
-            None => {}
-        }
-
-        let never_ran = evidence
-            .get(&letter.dead_letter_id)
-            .is_some_and(|evidence| evidence.completed == Some(false));
-        if still_queued.get(&letter.dead_letter_id) == Some(&false) && !never_ran {
-            item.objections
-                .push(already_ran_objection(letter, replay_table(letter)));
-        }
-
-        let rival = owners
-            .values()
-            .find_map(|other| object_to_rival(letter, other));
-        item.objections
-            .extend(rival.or_else(|| object_to_newer_in_batch(letter, &ids, &owners)));
-        let unreadable_rival = letters
-            .unreadable
-            .iter()
-            .find(|other| other.source_id == letter.source_id);
-        item.objections
-            .extend(unreadable_rival.map(unreadable_rival_objection));
-
-        let schedule = resolved.at_most_once.as_deref();
-        item.objections.extend(schedule.map(at_most_once_objection));
-        if attempts.next_step(rules, letter).is_retry() {
-            item.objections.extend(object_to_damage(rules, resolved));
-        }
     }
 
-    Ok(())
+    fn object_to_owner(&self, letter: &DeadLetter) -> Option<Objection> {
+        let candidate = self.owners.get(&letter.dead_letter_id)?;
+        ownership_objection(candidate, self.has_several_services)
+    }
+
+    /// Objects if the service can't requeue the message yet, or if a rival can't be read.
+    fn obstacles(&self, letter: &DeadLetter) -> Vec<Objection> {
+        let is_refused =
+            self.in_work_table.get(&letter.dead_letter_id) == Some(&RowInWork::Refused);
+        let mut unreadable = self.unreadable.iter();
+        let rival = unreadable.find(|other| other.source_id == letter.source_id);
+
+        let mut objections = Vec::from_iter(is_refused.then(refused_row_objection));
+        objections.extend(rival.map(unreadable_rival_objection));
+        objections
+    }
+
+    /// Objects if the message could run twice.
+    pub fn objections(&self, resolved: &ResolvedLetter) -> Vec<Objection> {
+        let letter = &resolved.letter;
+        let mut objections = Vec::new();
+        if self.in_work_table.get(&letter.dead_letter_id) == Some(&RowInWork::Live) {
+            objections.push(already_requeued_objection(letter));
+        }
+        if self.have_run.contains(&letter.dead_letter_id) {
+            objections.push(already_ran_objection(letter, replay_table(letter)));
+        }
+
+        let mut others = self.owners.values();
+        let rival = others.find_map(|other| object_to_rival(letter, other));
+        objections
+            .extend(rival.or_else(|| object_to_newer_in_batch(letter, &self.batch, &self.owners)));
+        objections.extend(resolved.at_most_once.as_deref().map(at_most_once_objection));
+        objections
+    }
+}
+
+/// Whether the service has a retry left for a dead letter.
+pub fn is_retried(resolved: &ResolvedLetter) -> bool {
+    let letter = &resolved.letter;
+    next_step(letter.failure_reason, letter.recovery_attempts).is_retry()
 }
 
 /// Objects if the service's retry would damage the message of a dead letter.
@@ -192,11 +182,6 @@ pub fn object_to_damage(rules: Rules, resolved: &ResolvedLetter) -> Option<Objec
         resolved.has_scope_only_in_hops,
         &way_out,
     )
-}
-
-pub fn unrecovered_dead_letter_id<F: AsRef<ResolvedLetter>>(item: &PlannedItem<F>) -> Option<Uuid> {
-    let letter = &item.facts.as_ref()?.as_ref().letter;
-    is_unrecovered(letter).then_some(letter.dead_letter_id)
 }
 
 fn already_requeued_objection(letter: &DeadLetter) -> Objection {
@@ -271,7 +256,7 @@ pub fn unreadable_rival_objection(letter: &UnreadableLetter) -> Objection {
 }
 
 /// The effect of a handover on the count of the service's recovery attempts.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RecoveryAttempts {
     Kept,
     /// The count restarts at zero if only the service can requeue the message.
@@ -303,8 +288,8 @@ pub fn describe_scan(step: PolicyStep) -> Option<Effect> {
     })
 }
 
-/// The risk that the service's policy ends a message, now or after its last retry. [`check`] adds
-/// it for every verb, so a verb only says when the service acts.
+/// The risk that the service's policy ends a message, now or after its last retry. [`Handover::check`]
+/// adds it for every verb, so a verb only says when the service acts.
 pub fn policy_risk(step: PolicyStep) -> Option<Effect> {
     let (PolicyStep::Recover { policy, .. } | PolicyStep::End { policy }) = step;
     Some(match (step.is_retry(), policy.end_state) {

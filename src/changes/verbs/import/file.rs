@@ -448,11 +448,10 @@ fn validate_line(
         Err(error) => return Ok(Err(format!("not a JSON object: {error}").into())),
     };
 
-    // Optional columns that the service has added since the export may be missing.
-    if let Some(missing) = columns
-        .iter()
-        .find(|column| column.required && !fields.contains_key(&column.name))
-    {
+    // Columns that the service has added since the export may be missing.
+    if let Some(missing) = columns.iter().find(|column| {
+        column.required && !column.may_be_missing && !fields.contains_key(&column.name)
+    }) {
         return Err(format!("missing column {}", missing.name));
     }
 

@@ -13,14 +13,15 @@ use uuid::Uuid;
 
 use self::file::ImportFile;
 use super::dead_letters::NoteAuthor;
-use super::guards::rerun::{self, RerunGuard};
+use super::guards::purged;
 use crate::changes::not_done;
-use crate::changes::{ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done};
+use crate::changes::verbs::guards::flags::RerunGuard;
+use crate::changes::{ItemBatch, Locks, OnLocked, Route, RunnableMessage, Verb, done};
 use crate::domain::change::ItemResult;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
-use crate::domain::rerun::{MessageSource, RerunRoute, damaging_retry_objection};
+use crate::domain::rerun::MessageSource;
 use crate::error::{Error, Result};
 use crate::flags::recorded;
 use crate::invocation::suggest::command;
@@ -223,28 +224,12 @@ impl Verb for ImportVerb {
                 {
                     candidate.line = Some(line);
                 }
-                let mut item = self.plan_item(*id, candidate);
-                let handed_over = item
-                    .facts
-                    .as_ref()
-                    .filter(|it| it.line.is_some() && it.is_due);
-                if let Some(source) = handed_over.and_then(|it| it.source_table.known()) {
-                    let rules = tx.rules();
-                    let way_out = "import it without --as-they-were, and then use `replay`";
-                    let loses_scope = false;
-                    item.objections.extend(damaging_retry_objection(
-                        rules,
-                        source.replay_table(),
-                        loses_scope,
-                        way_out,
-                    ));
-                }
-                planned.push(item);
+                planned.push(self.plan_item(*id, candidate));
             }
         }
 
         // A purged stream must not get its data back, even as a dead letter that is on hold.
-        rerun::refuse_unless_unpurged(tx, &mut planned).await?;
+        purged::refuse_unless_unpurged(tx, &mut planned).await?;
         Ok(planned)
     }
 
@@ -252,11 +237,19 @@ impl Verb for ImportVerb {
         &self,
         item: &'i PlannedItem<ImportCandidate>,
     ) -> Option<RunnableMessage<'i>> {
+        let candidate = item.facts.as_ref()?;
         let source = MessageSource::Exported {
             id: item.requested_id,
-            line: item.facts.as_ref()?.line.as_deref()?,
+            line: candidate.line.as_deref()?,
         };
-        let message = RunnableMessage::new(source, RerunRoute::Recovery);
+        let route = match candidate.source_table.known() {
+            Some(table) if candidate.is_due => Route::NewDeadLetter {
+                table: table.replay_table(),
+                way_out: "import it without --as-they-were, and then use `replay`",
+            },
+            _ => Route::LaterRecovery,
+        };
+        let message = RunnableMessage::new(source, route);
         (!item.has_objection(ObjectionCode::StreamPurged)).then_some(message)
     }
 

@@ -4,6 +4,7 @@ use clap::Args;
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
+use crate::changes::verbs::guards::flags::{DispositionGuard, HandoverGuard, RerunGuard};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::flags::at_least::at_least;
@@ -19,26 +20,10 @@ overrides! {
         /// Give up older dead letters of the same message, from which the service could run it
         /// again
         supersede_older = "supersede-older",
-        /// Include dead letters that were given up
-        override_disposition = "override-disposition",
-        /// Include dead letters that may be another service's
-        assume_own = "assume-own",
-        /// Include messages that failed again after an earlier replay, or have run since
-        again = "again",
         /// Resend outbox messages that were sent but never arrived (only by id)
         resend = "resend",
-        /// Include scheduled messages that must run only once
-        break_at_most_once = "break-at-most-once",
-        /// Include messages whose tenant, kind or event flags can't be restored, whose receptors
-        /// would be skipped, or that the broker could lose
-        allow_lossy = "allow-lossy",
-        /// Include messages if nothing shows whether newer ones of their stream have already run
-        allow_unknown_order = "allow-unknown-order",
-        /// Include messages that would run before an earlier dead letter of their stream, or after
-        /// newer messages
-        allow_out_of_order = "allow-out-of-order",
-        /// Include messages of sagas that have ended or were compensated
-        include_closed_sagas = "include-closed-sagas",
+        ..disposition: DispositionGuard,
+        ..handover: HandoverGuard,
     }
 }
 
@@ -67,9 +52,6 @@ pub struct ReplayOptions {
     #[serde(skip)]
     pub waves: WavesFlag,
 
-    #[command(flatten)]
-    #[serde(skip)]
-    pub overrides: ReplayOverrides,
     /// Skip messages that have failed this many times with the same error [default: 2, not
     /// counting the service's own retries of a transient error]
     #[arg(long, value_name = "N", value_parser = at_least(1_u32))]
@@ -87,6 +69,10 @@ pub struct ReplayOptions {
     #[arg(long)]
     #[serde(default)]
     pub reset_observations: bool,
+    // Must come last, because its help heading carries over to later fields.
+    #[command(flatten)]
+    #[serde(skip)]
+    pub overrides: ReplayOverrides,
 }
 
 /// Records the default as a number too, so that a plan keeps its limit if the default changes.
@@ -113,11 +99,17 @@ impl ReplayOptions {
             table: Some(WorkTable::Outbox.into()),
             waves: WavesFlag { no_waves: true },
             overrides: ReplayOverrides {
-                again: true,
-                allow_lossy: true,
-                allow_unknown_order: true,
-                allow_out_of_order: true,
-                include_closed_sagas: true,
+                handover: HandoverGuard {
+                    rerun: RerunGuard {
+                        again: true,
+                        allow_lossy: true,
+                        allow_unknown_order: true,
+                        allow_out_of_order: true,
+                        assume_broker_fixed: true,
+                        include_closed_sagas: true,
+                    },
+                    ..HandoverGuard::default()
+                },
                 ..ReplayOverrides::default()
             },
             max_incarnations: Some(u32::MAX),

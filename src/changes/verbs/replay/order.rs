@@ -64,6 +64,34 @@ impl StreamOrder {
         lookup: &ReplayCandidates,
         details: &BTreeMap<Uuid, ReplayDetails>,
     ) -> Result<Self> {
+        let mut order = Self::read_surroundings(tx, lookup, details).await?;
+        let ahead = order
+            .queues
+            .list_ahead_of(&details.keys().copied().collect());
+        let (given, others): (Vec<_>, Vec<_>) =
+            ahead.iter().partition(|id| details.contains_key(id));
+
+        let mut overtaken = order.select_overtaken(&given);
+        if !others.is_empty() {
+            let lookup = replay_owners::find(tx, &others).await?;
+            let (details, _) = replay_facts::fetch_details(tx, &lookup, &others).await?;
+            let order_of_others = Self::read_surroundings(tx, &lookup, &details).await?;
+            overtaken.extend(order_of_others.select_overtaken(&others));
+        }
+        order.queues.overtaken = overtaken;
+        Ok(order)
+    }
+
+    fn select_overtaken(&self, ids: &[Uuid]) -> BTreeSet<Uuid> {
+        let is_overtaken = |id: &Uuid| matches!(self.later_ran.get(id), Some((LaterRan::Yes, _)));
+        ids.iter().copied().filter(is_overtaken).collect()
+    }
+
+    async fn read_surroundings(
+        tx: &mut ReadTx<'_>,
+        lookup: &ReplayCandidates,
+        details: &BTreeMap<Uuid, ReplayDetails>,
+    ) -> Result<Self> {
         let letters = select_dead_letters(lookup, |id| details.contains_key(id));
         let ids: Vec<Uuid> = details.keys().copied().collect();
         let surroundings = replay_facts::fetch_neighbours(tx, lookup, &ids).await?;
@@ -81,7 +109,7 @@ impl StreamOrder {
             .filter(|letter| letter.is_event.is_none())
         {
             let typical = typical_columns.get(&letter.message_type);
-            // Only an event has its sender's commit sequence.
+            // Only an event has its sender's version or commit sequence.
             let has_sequence = letter.origin.is_some();
             letter.is_event = typical
                 .and_then(|columns| columns.is_event)
@@ -200,13 +228,6 @@ impl StreamOrder {
 
     pub(super) fn has_dead_neighbours(&self, dead_letter_id: Uuid) -> bool {
         self.queues.has_neighbours(dead_letter_id)
-    }
-
-    /// Whether the order of a dead letter's stream depends on when its message is requeued.
-    pub(super) fn is_contested(&self, dead_letter_id: Uuid) -> bool {
-        let events = self.later(dead_letter_id).events;
-        let gap = events.and_then(|events| events.gap);
-        self.queues.has_neighbours(dead_letter_id) || gap.is_some_and(ArrivalGap::has_neighbours)
     }
 
     /// Whether the dead letter has an event that isn't stored yet, and a later one waits.

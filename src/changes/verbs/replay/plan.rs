@@ -37,7 +37,6 @@ use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::replay_facts::IdenticalFailures;
-use crate::store::service::dead_letters::replay_order::find_following_recent_replay;
 use crate::store::service::dead_letters::{
     UnreadableLetter, campaigns, replay_facts, replay_owners,
 };
@@ -214,7 +213,7 @@ fn item_target(letter: &DeadLetter) -> ItemTarget {
 
 /// Plans the items of a batch from the facts that were read from the database for all of them.
 struct ReplayPlanner<'a> {
-    /// Whether only the service can requeue inbox messages, and one of its instances is alive.
+    /// Whether the service's recovery rebuilds inbox messages, and one of its instances is alive.
     service_takes_inbox: bool,
     options: &'a ReplayOptions,
     rules: ReplayRules,
@@ -228,8 +227,6 @@ struct ReplayPlanner<'a> {
     identical_failures: BTreeMap<Uuid, IdenticalFailures>,
     /// The dead letters whose repeated failures are due to an outage.
     failed_in_outage: BTreeSet<Uuid>,
-    /// The received events that are alone only because their neighbours have just been replayed.
-    following_recent_replay: BTreeSet<Uuid>,
     evidence: rerun::EvidenceById,
 }
 
@@ -269,17 +266,7 @@ impl<'a> ReplayPlanner<'a> {
             .any(|letter| replay_table(letter) == Some(WorkTable::Inbox));
         let service_takes_inbox = follows_message && has_inbox_letters && order.has_live_instance;
 
-        let mut lone_events = letters.to_vec();
-        lone_events.retain(|letter| {
-            let id = letter.dead_letter_id;
-            service_takes_inbox
-                && replay_table(letter) == Some(WorkTable::Inbox)
-                && order.rank(id).is_some()
-                && !order.is_contested(id)
-        });
-
         Ok(Self {
-            following_recent_replay: find_following_recent_replay(tx, &lone_events).await?,
             service_takes_inbox,
             options,
             rules: ReplayRules {
@@ -444,22 +431,15 @@ impl<'a> ReplayPlanner<'a> {
         })
     }
 
-    /// Whether to leave an inbox message to the service. `restoration` describes the columns that
-    /// whizbang could restore if it requeued the message itself.
+    /// Whether to leave an inbox message to the service, which can take hours. That is done only if
+    /// `restoration` shows that whizbang can't rebuild it.
     fn hands_over(&self, facts: &ReplayFacts, restoration: &ColumnRestoration) -> bool {
-        let letter = &facts.choice.chosen.letter;
         // If its policy allows no attempts, the service would only hold the message again.
-        let service_can_requeue = self.service_takes_inbox
+        let has_attempts = policy_for(facts.choice.chosen.letter.failure_reason).max_attempts > 0;
+        self.service_takes_inbox
             && facts.table == Some(WorkTable::Inbox)
-            && policy_for(letter.failure_reason).max_attempts > 0;
-
-        // The service chooses when and in which order it requeues, which could reorder the events.
-        let order_matters = self.order.is_contested(letter.dead_letter_id)
-            || self
-                .following_recent_replay
-                .contains(&letter.dead_letter_id);
-        let can_requeue_losslessly = restoration.lost_without_default().next().is_none();
-        service_can_requeue && !(order_matters && can_requeue_losslessly)
+            && has_attempts
+            && restoration.lost_without_default().next().is_some()
     }
 
     /// Objects to the items that would overtake a dead letter, which depends on how the other items
@@ -514,7 +494,7 @@ impl<'a> ReplayPlanner<'a> {
             ));
         }
         // Warn that a message may run twice even if `--again` allows it.
-        if can_be_overridden && self.options.overrides.again {
+        if can_be_overridden && self.options.overrides.handover.rerun.again {
             for objection in &item.objections {
                 if matches!(
                     objection.code,
@@ -574,7 +554,10 @@ impl ReplayItem {
     fn describe_return(&self, table: WorkTable) -> Effect {
         let facts = &self.message;
         if facts.is_delegated_to_service {
-            return Effect::new("The service requeues it.", "The service requeues them.");
+            return Effect::new(
+                "Only the service can rebuild it from its dead letter.",
+                "Only the service can rebuild them from their dead letters.",
+            );
         }
 
         let queue = table.name();

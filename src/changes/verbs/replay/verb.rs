@@ -17,7 +17,9 @@ use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
 use crate::changes::engine::{bulk, guards};
 use crate::changes::verbs::dead_letters::save_before_images;
-use crate::changes::{ConfiguredGuards, ItemBatch, Locks, OnLocked, RunnableMessage, Verb, done};
+use crate::changes::{
+    ConfiguredGuards, ItemBatch, Locks, OnLocked, Route, RunnableMessage, Verb, done,
+};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::judgement::Judge;
 use crate::domain::no_op::NoOp;
@@ -26,7 +28,7 @@ use crate::domain::postponement::{ChangeEffect, Operator, Postponement};
 use crate::domain::recovery_policy::longest_wait;
 use crate::domain::replay::choice::{DeadLetterChoice, replay_table};
 use crate::domain::replay::late_types::{LateTypes, MAY_ARRIVE_LATE};
-use crate::domain::rerun::{MessageSource, RerunRoute};
+use crate::domain::rerun::MessageSource;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
 use crate::settings::Settings;
@@ -196,8 +198,10 @@ impl Verb for ReplayVerb {
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         let overrides = self.options.overrides;
         selected
-            .one_per_message(overrides.again)
-            .without_no_ops(NoOp::closed_states(overrides.override_disposition))
+            .one_per_message(overrides.handover.rerun.again)
+            .without_no_ops(NoOp::closed_states(
+                overrides.disposition.override_disposition,
+            ))
             .without_no_ops([NoOp::Requeued, NoOp::HandedOver, NoOp::Edited])
             .sparing_postponed(ChangeEffect::Replay)
     }
@@ -216,7 +220,7 @@ impl Verb for ReplayVerb {
         let replay = item.facts.as_ref()?;
         let source = MessageSource::DeadLetter(dead_letter_id(replay));
         let message =
-            RunnableMessage::new(source, RerunRoute::Replay).with_followers(replay.has_followers);
+            RunnableMessage::new(source, Route::Replay).with_followers(replay.has_followers);
         Some(message.with_evidence(&replay.message.evidence))
     }
 
@@ -244,14 +248,18 @@ impl Verb for ReplayVerb {
             item.warnings.push(Warning::new(
                 format!(
                     "It goes to the end of its stream when the service requeues it, within {wait} \
-                     unless the service is busy."
+                     if the service is idle. A busy one can take hours."
                 ),
                 format!(
                     "They go to the end of their streams when the service requeues them, within \
-                     {wait} unless the service is busy."
+                     {wait} if the service is idle. A busy one can take hours."
                 ),
             ));
         }
+    }
+
+    fn take_overtaken(&self) -> Vec<Uuid> {
+        self.retried_anyway.take_overtaken()
     }
 
     fn happens_anyway_at(&self, item: &PlannedItem<ReplayItem>) -> Option<Instant> {

@@ -15,11 +15,10 @@ use uuid::Uuid;
 
 pub use self::drift::is_too_late;
 pub use self::verb::UndoVerb;
-use super::guards::rerun::RerunGuard;
 use crate::base::text::counted;
+use crate::changes::verbs::guards::flags::{AtMostOnceGuard, RerunGuard};
 use crate::changes::verbs::work_rows::attempt_limit;
 use crate::domain::change::ChangeAction;
-use crate::domain::rerun::BREAK_AT_MOST_ONCE;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::recorded::{self, was_given};
 use crate::invocation::suggest::command;
@@ -89,7 +88,7 @@ pub fn from_plan(parameters: &Value, context: &Context<'_>) -> Result<UndoVerb> 
         UndoSettings {
             reset_attempts: was_given(parameters, attempt_limit::RESET_ATTEMPTS),
             max_attempts,
-            break_at_most_once: was_given(parameters, BREAK_AT_MOST_ONCE),
+            at_most_once: AtMostOnceGuard::from_recorded(parameters),
             rerun: RerunGuard::from_recorded(parameters),
             ..defaults
         },
@@ -107,7 +106,7 @@ impl UndoSettings {
             method: UndoMethod::for_action(action)?,
             reset_attempts: false,
             max_attempts: None,
-            break_at_most_once: false,
+            at_most_once: AtMostOnceGuard::default(),
             rerun: RerunGuard::default(),
             purpose: UndoPurpose::Requested,
         })
@@ -282,7 +281,7 @@ pub struct UndoSettings {
     pub method: UndoMethod,
     pub reset_attempts: bool,
     pub max_attempts: Option<i32>,
-    pub break_at_most_once: bool,
+    pub at_most_once: AtMostOnceGuard,
     pub rerun: RerunGuard,
     pub purpose: UndoPurpose,
 }

@@ -8,22 +8,19 @@ use uuid::Uuid;
 use super::drift::RowDrift;
 use super::{UndoMethod, UndoPurpose, UndoSettings, stops};
 use crate::base::instant::Instant;
-use crate::changes::verbs;
-use crate::changes::verbs::guards::handover::{self, RecoveryAttempts};
-use crate::changes::verbs::guards::rerun::{self, MessageHistory};
+use crate::changes::verbs::guards::purged;
 use crate::changes::verbs::work_rows::followers::StreamQueues;
 use crate::changes::verbs::work_rows::is_due;
 use crate::changes::verbs::work_rows::renew_pauses::warn_about_remaining_pauses;
 use crate::changes::verbs::work_rows::{self, attempt_limit, retention};
-use crate::changes::{Release, RunnableMessage};
+use crate::changes::{Release, Route, RunnableMessage};
 use crate::domain::attempt_limit::{AttemptLimit, AttemptLimits};
 use crate::domain::change::{ChangeAction, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::postponement::Postponement;
-use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::replay::late_types::LateTypes;
-use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, MessageSource, RerunRoute, stale_arrival};
+use crate::domain::rerun::{MessageSource, stale_arrival};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -33,7 +30,6 @@ use crate::store::operator::retention as retained;
 use crate::store::operator::undo::{self, DoneItem};
 use crate::store::service::health::instances;
 use crate::store::service::messages::rejections;
-use crate::store::service::messages::rerun::dead_letters_query;
 use crate::store::service::work_rows::{parks, pauses, retry_ends};
 use crate::store::service::{dead_letters, service_settings};
 
@@ -189,7 +185,7 @@ fn streams_losing_a_message<'a>(
     items.filter_map(|item| item.stream_id).collect()
 }
 
-/// Plans the undo of each id: the checks of [`find`], and those for messages that would run again.
+/// Plans the undo of each id: the checks of [`find`], and what becomes of its message.
 pub async fn plan(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -232,7 +228,10 @@ pub async fn plan(
         let followed = warn_about_lasting_effects(tx, &mut planned, settings.operation).await?;
         stops::hold_if_hazardous(tx, &mut planned, &followed, late_types).await?;
     }
-    check_rerun(tx, &mut planned, settings).await?;
+    // This stores a copy of a message without making it runnable, so the engine doesn't check it.
+    if settings.method.removes_work_row() {
+        purged::refuse_purged(tx, &mut planned).await?;
+    }
     if settings.action == ChangeAction::Park {
         warn_about_remaining_pauses(tx, &mut planned, settings.operation).await?;
         warn_about_id_order(tx, &mut planned).await?;
@@ -315,8 +314,19 @@ pub fn revived_message(
     let dead_letter = dead_letter.map(MessageSource::DeadLetter);
 
     match settings.action {
-        ChangeAction::Promote if returns_parked(facts) => None,
-        ChangeAction::Promote => Some(RunnableMessage::new(dead_letter?, RerunRoute::InPlace)),
+        ChangeAction::Promote => {
+            let row = done.row_before.as_ref()?;
+            let route = Route::RestoredRow {
+                is_renewed: facts.placed_at.is_some_and(|at| at != row.created_at),
+                awaits_earlier_letters: settings.purpose != UndoPurpose::ReleaseOfRepair,
+            };
+            let release = if row.is_parked() {
+                Release::Parked
+            } else {
+                Release::Revived
+            };
+            Some(RunnableMessage::new(dead_letter?, route).released_as(release))
+        }
         ChangeAction::Hold | ChangeAction::GiveUp | ChangeAction::Edit
             if facts.may_be_recovered && !facts.returns_on_hold =>
         {
@@ -325,7 +335,11 @@ pub fn revived_message(
             } else {
                 Release::Reopened
             };
-            Some(RunnableMessage::new(dead_letter?, RerunRoute::Recovery).released_as(release))
+            let with_older = done.has_older;
+            Some(
+                RunnableMessage::new(dead_letter?, Route::RestoredLetter { with_older })
+                    .released_as(release),
+            )
         }
         _ if settings.method == UndoMethod::RestoreRow => {
             let is_sooner = done.row_before.as_ref()?.scheduled_for < done.scheduled_after;
@@ -337,102 +351,11 @@ pub fn revived_message(
             let is_postponement =
                 matches!(settings.action, ChangeAction::Park | ChangeAction::Retry);
             (is_sooner && is_postponement)
-                .then(|| RunnableMessage::new(row, RerunRoute::InPlace).released_as(release))
+                .then(|| RunnableMessage::new(row, Route::Rescheduled).released_as(release))
         }
         // A note changes nothing else, and after the other changes the message could run already.
         _ => None,
     }
-}
-
-fn returns_parked(facts: &UndoItem) -> bool {
-    let row = facts.recorded.row_before.as_ref();
-    row.is_some_and(WorkRow::is_parked)
-}
-
-/// Objects to the dead letters that would run out of order or twice, and to items of purged streams.
-async fn check_rerun(
-    tx: &mut ReadTx<'_>,
-    planned: &mut [PlannedItem<UndoItem>],
-    settings: UndoSettings,
-) -> Result<()> {
-    // These store a copy of a message without making it runnable, so the engine doesn't check them.
-    let mut facts = planned.iter().filter_map(|item| item.facts.as_ref());
-    if settings.method.removes_work_row()
-        || (settings.method == UndoMethod::ReinsertRow && facts.any(returns_parked))
-    {
-        rerun::refuse_purged(tx, planned).await?;
-    }
-
-    let route = if settings.method == UndoMethod::ReinsertRow {
-        RerunRoute::InPlace
-    } else {
-        RerunRoute::Recovery
-    };
-    let runnable_dead_letter_id = |item: &PlannedItem<UndoItem>| {
-        let facts = item.facts.as_ref()?;
-        // A row that returns parked still takes a place in its stream. A dead letter that the
-        // service had held only waits for a decision again.
-        let is_revived = facts.is_due && revived_message(facts, settings).is_some();
-        let returns = route == RerunRoute::InPlace || is_revived;
-        let id = facts.recorded.dead_letter_id?;
-        (returns && facts.letter_exists && item.objections.is_empty()).then_some(id)
-    };
-    let runnable_ids: Vec<Option<Uuid>> = planned.iter().map(runnable_dead_letter_id).collect();
-    let ids: Vec<Uuid> = runnable_ids.iter().copied().flatten().collect();
-
-    if !ids.is_empty() {
-        let mut queries = dead_letters::history_queries(tx, &ids);
-        queries.extend(dead_letters::state_queries(&ids));
-        queries.extend([
-            instances::list_query(tx),
-            dead_letters_query(&ids),
-            rejections::query(tx),
-        ]);
-        tx.prefetch("read the dead letters", queries).await;
-    }
-
-    // Other undos only hand a dead letter back to the service, in the state in which the service
-    // had it.
-    let requeue = (route == RerunRoute::InPlace
-        && settings.purpose != UndoPurpose::ReleaseOfRepair)
-        .then_some(RequeueTime::Now);
-    let history =
-        rerun::check_order(tx, planned, route, |_| requeue, runnable_dead_letter_id).await?;
-    for (item, id) in planned.iter_mut().zip(&runnable_ids) {
-        if let Some(id) = id.filter(|id| history.followed_by_events.contains(id)) {
-            object_if_renewed(item, id);
-        }
-    }
-    object_to_second_run(tx, planned, &runnable_ids, history, settings.action).await?;
-
-    // A row that returns parked doesn't run, and `hold_if_hazardous` has judged a withdrawn one.
-    let lets_nothing_new_run =
-        settings.purpose == UndoPurpose::ReleaseOfRepair || settings.method.removes_work_row();
-    for item in planned {
-        if lets_nothing_new_run || item.facts.as_ref().is_some_and(returns_parked) {
-            item.objections.retain(|it| !it.is_about_retry());
-        }
-    }
-    Ok(())
-}
-
-/// Objects if a received event gets a new arrival time, which puts it behind its followers.
-fn object_if_renewed(item: &mut PlannedItem<UndoItem>, dead_letter_id: Uuid) {
-    let Some(facts) = &item.facts else { return };
-    let former_time = facts.recorded.row_before.as_ref().map(|row| row.created_at);
-    if facts.placed_at.is_none() || facts.placed_at == former_time {
-        return;
-    }
-
-    let message = format!(
-        "It is too old to get its arrival time back, and would be stored after the newer events \
-         that wait in its stream. {} says whether to replay it instead.",
-        command!("dlq show {dead_letter_id}")
-    );
-    item.objections.push(
-        Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
-            .with_plural("They would run after newer messages that are waiting."),
-    );
 }
 
 /// Warns about what withdrawing a message can't reverse: the side effects of the service's
@@ -533,54 +456,4 @@ fn warn_about_restored_row(
             tx.rules().can_dead_letter.then_some(promote),
         ));
     }
-}
-
-/// Objects if the undo would make a message run damaged, or twice because it can run from another
-/// dead letter or was requeued since. `runnable_ids` has the dead letter of each item that would run.
-async fn object_to_second_run(
-    tx: &mut ReadTx<'_>,
-    planned: &mut [PlannedItem<UndoItem>],
-    runnable_ids: &[Option<Uuid>],
-    history: MessageHistory,
-    action: ChangeAction,
-) -> Result<()> {
-    let relevant_codes: &[ObjectionCode] = match action {
-        ChangeAction::Promote => &[ObjectionCode::RanSince],
-        _ => &[
-            ObjectionCode::AlreadyBack,
-            ObjectionCode::OtherIncarnation,
-            ObjectionCode::RanSince,
-            ObjectionCode::AtMostOnce,
-            ObjectionCode::LossyRecovery,
-        ],
-    };
-
-    let ids: Vec<Uuid> = runnable_ids.iter().copied().flatten().collect();
-    if ids.is_empty() {
-        return Ok(());
-    }
-
-    let mut checked = verbs::dead_letters::find(tx, &ids).await?;
-    handover::add_objections(tx, &mut checked, history.letters, RecoveryAttempts::Kept).await?;
-
-    let mut objections: BTreeMap<Uuid, Vec<Objection>> = checked
-        .into_iter()
-        .map(|item| (item.requested_id, item.objections))
-        .collect();
-
-    for (item, dead_letter_id) in planned.iter_mut().zip(runnable_ids) {
-        let item_objections = dead_letter_id
-            .and_then(|dead_letter_id| objections.remove(&dead_letter_id))
-            .unwrap_or_default();
-        // The older dead letters that the change has covered return as they were, too.
-        let has_older = item.facts.as_ref().is_some_and(|it| it.recorded.has_older);
-        let is_relevant = |objection: &Objection| {
-            relevant_codes.contains(&objection.code)
-                && !(has_older && objection.code == ObjectionCode::OtherIncarnation)
-        };
-        item.objections
-            .extend(item_objections.into_iter().filter(is_relevant));
-    }
-
-    Ok(())
 }

@@ -174,22 +174,40 @@ pub(super) async fn hold_if_hazardous(
     Ok(())
 }
 
+/// Lets a dead letter return on hold, and turns the objections to its retry into warnings.
+pub(super) fn hold_instead(item: &mut PlannedItem<UndoItem>, overrides: &[&'static str]) {
+    let Some(facts) = &mut item.facts else { return };
+    facts.returns_on_hold = true;
+
+    let hazards = std::mem::take(&mut item.objections).into_iter();
+    let hazards = hazards.filter(|it| it.applies_despite(overrides));
+    item.warnings.extend(hazards.map(|it| it.to_warning()));
+    item.effects = vec![Effect::risk(
+        "It returns on hold, because the service must not simply retry it.",
+        "They return on hold, because the service must not simply retry them.",
+    )];
+}
+
 /// Holds those of the restored dead letters that the service would retry. After an undo that someone
 /// has asked for, their notes name it as a hold, so that it is the actor's own.
 pub(super) async fn hold(
     tx: &mut AuditedTx<'_>,
     actor: &str,
     ids: &[Uuid],
-    purpose: UndoPurpose,
+    settings: UndoSettings,
 ) -> Result<()> {
     if ids.is_empty() {
         return Ok(());
     }
 
     let mut restored = fetch_letters(tx, ids).await?;
-    restored.retain(|_, it| matches!(it.letter.next_recovery, NextRecovery::Service(_)));
+    restored.retain(|_, it| match it.letter.next_recovery {
+        NextRecovery::Service(_) => true,
+        // A campaign could release it.
+        next => settings.action == ChangeAction::GiveUp && next.may_be_recovered(),
+    });
     let letters = Vec::from_iter(restored.values().map(|it| (&it.letter, None)));
-    let (text, disposition) = match purpose {
+    let (text, disposition) = match settings.purpose {
         UndoPurpose::EndOfWaves => (
             format!("not sent by a replay: {}", tx.reason_with_ticket()),
             Disposition::NONE,

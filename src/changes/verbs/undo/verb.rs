@@ -13,7 +13,6 @@ use crate::domain::audit_record::{RestoredRow, UndoRecord};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::postponement::Postponement;
 use crate::domain::replay::late_types::LateTypes;
-use crate::domain::rerun::BREAK_AT_MOST_ONCE;
 use crate::domain::stream_hold::StreamHold;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -57,7 +56,7 @@ impl UndoVerb {
             let items = items.iter().map(|(_, item)| item);
             items.filter(|item| undone.contains(&item.recorded.ordinal))
         };
-        let with_older = restored().filter(|item| item.recorded.has_older);
+        let with_older = restored().filter(|item| item.recorded.has_older && !item.returns_on_hold);
         let with_older = Vec::from_iter(with_older.map(|item| item.recorded.ordinal));
         undo::restore_older(tx, self.settings.operation, &with_older).await?;
         let mut to_hold = Vec::new();
@@ -65,7 +64,7 @@ impl UndoVerb {
             to_hold.extend(item.recorded.dead_letter_id);
             to_hold.extend(&item.recorded.superseded);
         }
-        stops::hold(tx, &self.actor, &to_hold, self.settings.purpose).await?;
+        stops::hold(tx, &self.actor, &to_hold, self.settings).await?;
 
         let now = tx.now();
         let postponed = items.iter().filter_map(|(_, item)| {
@@ -320,9 +319,7 @@ impl Verb for UndoVerb {
         if self.settings.reset_attempts {
             overrides.push(attempt_limit::RESET_ATTEMPTS);
         }
-        if self.settings.break_at_most_once {
-            overrides.push(BREAK_AT_MOST_ONCE);
-        }
+        overrides.extend(self.settings.at_most_once.override_flags());
         overrides.extend(self.settings.rerun.override_flags());
         overrides
     }
@@ -355,6 +352,13 @@ impl Verb for UndoVerb {
             return None;
         }
         revived_message(item.facts.as_ref()?, self.settings)
+    }
+
+    /// Refusing the undo of a give-up would leave a message given up that someone wants back.
+    fn keep_from_running(&self, item: &mut PlannedItem<UndoItem>) {
+        if self.settings.action == ChangeAction::GiveUp {
+            stops::hold_instead(item, &self.overrides());
+        }
     }
 
     fn ended_postponements(&self, item: &PlannedItem<UndoItem>) -> Vec<Postponement> {

@@ -26,7 +26,7 @@ use uuid::Uuid;
 
 use self::rule::PlannedRow;
 use crate::base::instant::Instant;
-use crate::changes::verbs::guards::rerun::RerunGuard;
+use crate::changes::verbs::guards::flags::{AtMostOnceGuard, RerunGuard};
 use crate::domain::change::PlannedItem;
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
@@ -40,7 +40,6 @@ use crate::error::Result;
 use crate::flags::recorded::{self, overrides};
 use crate::invocation::suggest::command;
 use crate::store::ReadTx;
-use crate::store::service::messages::rejections;
 use crate::store::service::streams::fetch_rows_with_context;
 use crate::store::service::work_rows::parks::ScheduleHistory;
 
@@ -56,8 +55,7 @@ overrides! {
         /// Include messages that a live instance is working on; that doesn't stop it, and what it
         /// reports may overwrite the change
         steal = "steal",
-        /// Include scheduled messages that must run only once; they may run twice
-        break_at_most_once = "break-at-most-once",
+        ..at_most_once: AtMostOnceGuard,
     }
 }
 
@@ -178,29 +176,6 @@ pub fn object_if_coalescing(row: &WorkRow) -> Option<Objection> {
         command!("promote {}", row.message_id)
     );
     Some(Objection::new(ObjectionCode::Coalescing, message))
-}
-
-/// Warns about the rejected rows whose streams still have dead letters, which should go first.
-pub async fn warn_about_unsent_letters(
-    tx: &mut ReadTx<'_>,
-    planned: &mut [PlannedItem<PlannedRow>],
-) -> Result<()> {
-    let stream_of = |item: &PlannedItem<PlannedRow>| {
-        let row = &item.facts.as_ref()?.row;
-        row.stream_id.filter(|_| row.is_rejected_by_broker())
-    };
-    let streams = planned.iter().filter_map(stream_of).collect();
-    let streams = rejections::find_streams_with_letters(tx, streams).await?;
-
-    for item in planned {
-        if stream_of(item).is_some_and(|stream| streams.contains(&stream)) {
-            item.warnings.insert(0, Warning::new(
-                "It will overtake the dead letters of its stream, unless you replay those first.",
-                "They will overtake their streams' dead letters, unless you replay those first.",
-            ));
-        }
-    }
-    Ok(())
 }
 
 /// Describes the group in which the row waits to be coalesced, if any.

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::changes::Route;
 use crate::changes::verbs::dead_letters::{NoteAuthor, older};
 use crate::changes::verbs::guards::handover;
 use crate::changes::verbs::work_rows;
@@ -24,7 +25,6 @@ use crate::domain::objection::{Objection, ObjectionCode, Warning, WarningKind};
 use crate::domain::postponement::{ChangeEffect, Postponement, PostponementKind};
 use crate::domain::recovery_policy::next_step;
 use crate::domain::release::Rules;
-use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, damaging_retry_objection};
 use crate::domain::saga::closed::MessageStop;
 use crate::domain::status::Disposition;
 use crate::domain::tables::WorkTable;
@@ -225,27 +225,6 @@ impl PromoteRule {
         if left_to_service {
             item.objections
                 .extend(work_rows::object_if_at_most_once(row));
-        }
-
-        if self.is_retried_by_service(row) {
-            let way_out = "promote it without --let-service-recover, and then use `replay`";
-            let loses_scope = false;
-            item.objections.extend(damaging_retry_objection(
-                rules,
-                row.table,
-                loses_scope,
-                way_out,
-            ));
-            if row.can_have_followers() && batch.queues.may_have_followers(row) {
-                let message =
-                    "The service would requeue it behind the newer messages of its stream.";
-                let many =
-                    "The service would requeue them behind the newer messages of their streams.";
-                item.objections.push(
-                    Objection::unless(ALLOW_OUT_OF_ORDER, ObjectionCode::OutOfOrder, message)
-                        .with_plural(many),
-                );
-            }
         }
 
         if left_to_service && rules.follows_message {
@@ -504,6 +483,16 @@ impl WorkRowRule for PromoteRule {
 
     fn ends_park(&self, _: &PlannedRow) -> bool {
         self.options.fate == PromotedFate::Service
+    }
+
+    fn route(&self, facts: &PlannedRow) -> Route {
+        if !self.is_retried_by_service(&facts.row) {
+            return Route::LaterRecovery;
+        }
+        Route::NewDeadLetter {
+            table: facts.row.table,
+            way_out: "promote it without --let-service-recover, and then use `replay`",
+        }
     }
 
     fn hastens(&self, facts: &PlannedRow) -> bool {

@@ -11,13 +11,13 @@ use super::{
     suggest_command,
 };
 use crate::base::instant::Instant;
-use crate::changes::{ItemBatch, Locks, OnLocked, Release, RunnableMessage, Verb, done};
+use crate::changes::{ItemBatch, Locks, OnLocked, Release, Route, RunnableMessage, Verb, done};
 use crate::domain::attempt_limit::{AttemptLimit, AttemptLimits};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::effect::Effect;
 use crate::domain::objection::Warning;
 use crate::domain::postponement::Postponement;
-use crate::domain::rerun::{MessageSource, RerunRoute};
+use crate::domain::rerun::MessageSource;
 use crate::domain::saga::closed::MessageStop;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -77,6 +77,11 @@ pub trait WorkRowRule {
     /// Whether the message of a row that is parked indefinitely can run after the change.
     fn ends_park(&self, facts: &PlannedRow) -> bool {
         facts.new_schedule != Some(Instant::Infinity)
+    }
+
+    /// How the message runs, if the change ends its park or hastens it.
+    fn route(&self, _facts: &PlannedRow) -> Route {
+        Route::Rescheduled
     }
 
     /// Whether the change makes a row run sooner, or by another route, than it would have.
@@ -218,7 +223,10 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             self.rule.hastens(facts).then_some(Release::Hastened)?
         };
         let source = MessageSource::WorkRow(facts.row.table, facts.row.message_id);
-        Some(RunnableMessage::new(source, RerunRoute::InPlace).released_as(release))
+        let has_followers =
+            facts.row.can_have_followers() && facts.batch.queues.may_have_followers(&facts.row);
+        let message = RunnableMessage::new(source, self.rule.route(facts));
+        Some(message.released_as(release).with_followers(has_followers))
     }
 
     fn ended_postponements(&self, item: &PlannedItem<PlannedRow>) -> Vec<Postponement> {

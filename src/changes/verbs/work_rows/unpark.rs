@@ -235,7 +235,6 @@ impl WorkRowRule for UnparkRule {
             }
         }
 
-        work_rows::warn_about_unsent_letters(tx, planned).await?;
         work_rows::warn_about_passed(tx, planned).await
     }
 

@@ -356,7 +356,7 @@ impl DeadLetterDetails {
     }
 
     fn is_back_in_queue(&self) -> bool {
-        (self.status == DeadLetterStatus::NeedsDecision || self.letter().is_held_until_deploy())
+        (self.status == DeadLetterStatus::NeedsDecision || self.letter().has_weak_hold())
             && self.hazard() == Some(Hazard::BackInQueue)
     }
 

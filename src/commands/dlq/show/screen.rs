@@ -10,7 +10,7 @@ use crate::base::text::counted;
 use crate::domain::advice::Hazard;
 use crate::domain::campaign::HeldCohort;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
-use crate::domain::dead_letter_status::DeadLetterStatus;
+use crate::domain::dead_letter_status::{DeadLetterStatus, WEAK_HOLD};
 use crate::domain::envelope;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::outcome::Doubt;
@@ -163,21 +163,10 @@ fn describe_state(details: &DeadLetterDetails, layout: &Layout) -> String {
                 .to_owned()
         }
         DeadLetterStatus::WillBeRetried => describe_retry(letter, letter.next_recovery_at, layout),
-        DeadLetterStatus::OnHold if !letter.is_held_until_deploy() => {
+        DeadLetterStatus::OnHold if !letter.has_weak_hold() => {
             "It is on hold. The service won't retry it.".to_owned()
         }
-        DeadLetterStatus::OnHold if letter.is_released_by_deploy() => {
-            "It is on hold until the next deploy.".to_owned()
-        }
-        DeadLetterStatus::OnHold if letter.shows_default_generation() => {
-            "It is on hold until the next deploy, but an ordinary deploy won't retry it.".to_owned()
-        }
-        DeadLetterStatus::OnHold => {
-            let obstacle = explain_decision(details, layout);
-            format!(
-                "It is on hold until the next deploy, but the service won't retry it then. {obstacle}"
-            )
-        }
+        DeadLetterStatus::OnHold => WEAK_HOLD.to_owned(),
         DeadLetterStatus::Promoted => "It was promoted. The service won't retry it.".to_owned(),
         DeadLetterStatus::Requeued if letter.replaced_by.is_some() => describe_replacement(details),
         DeadLetterStatus::GivenUp if letter.is_given_up_by_service() => {

@@ -5,6 +5,7 @@ mod bloat;
 mod finding;
 mod grants;
 mod health;
+mod holds;
 mod locks;
 mod publications;
 mod recovery;

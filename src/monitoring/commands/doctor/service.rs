@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::finding::{DoctorFinding, recover_from_error};
-use super::{attempts, bloat, grants, health, publications, recovery, release, roles, visibility};
+use super::{
+    attempts, bloat, grants, health, holds, publications, recovery, release, roles, visibility,
+};
 use crate::base::text::counted;
 use crate::domain::diagnosis::{InstanceFacts, ServiceCircumstances};
 use crate::domain::tables::WorkTable;
@@ -100,6 +102,7 @@ impl ServiceChecker<'_> {
         })
         .await?;
         self.run(release::PARKS_CHECK, release::check_parks).await?;
+        self.run(holds::CHECK, holds::check).await?;
         self.run(publications::CHECK, publications::check).await?;
         self.run("privileges", async |tx| grants::check(tx, configured).await)
             .await?;

@@ -276,10 +276,8 @@ fn describe_postponed(service: &ServiceVitals, layout: &Layout) -> Vec<String> {
             "{at_least}{dead_letters} {state}, the oldest from {oldest}"
         )));
         let list = attention::suggest_held_list(totals).for_service(service.service.as_str());
-        let until_deploy = attention::describe_holds_until_deploy(totals);
-        if !until_deploy.is_empty() {
-            sentences.push(format!("See {list}."));
-            sentences.extend(until_deploy);
+        if let Some(weak_holds) = attention::describe_weak_holds(totals) {
+            sentences.push(weak_holds);
         } else if attention::list_items(&service.check_results).is_empty() {
             sentences.push(format!("They won't run until someone decides. See {list}."));
         }

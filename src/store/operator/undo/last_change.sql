@@ -16,6 +16,8 @@ WITH change AS MATERIALIZED (
           AND whole.operation_id IS DISTINCT FROM $own_run::uuid
     ) AS job ON true
     WHERE o.service = $service AND o.done > 0 AND o.action <> 'runbook' AND o.action <> 'undo'
+      -- A replay does this by itself, after its own change.
+      AND NOT o.selection ? 'follows'
       AND ($includes_jobs OR job.name IS NULL)
       AND (
           was_started_by(o, $actor)

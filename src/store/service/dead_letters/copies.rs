@@ -107,6 +107,8 @@ struct CsvFieldsRow {
 pub struct DeadLetterColumn {
     pub name: String,
     pub required: bool,
+    /// Whether an export may lack it although it is required, because it is newer and has a default.
+    pub may_be_missing: bool,
     /// Whether its CSV field contains JSON.
     pub is_json: bool,
     pub is_array: bool,

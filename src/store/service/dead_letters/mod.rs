@@ -71,6 +71,13 @@ queries! {
     REQUEUED = [include_str!("requeued.sql")],
         needs: ["wh_dead_letters", "wh_outbox.recovered_from_dead_letter_id", "wh_inbox_state"];
 
+    WEAK_HOLDS = ["
+        SELECT d.dead_letter_id AS id FROM wh_dead_letters AS d
+        WHERE has_recovery_status(d, 'held') AND d.recovered_at IS NULL AND NOT is_detached(d)
+          AND (is_held_until_deploy(d) OR is_held_in_library(d) OR lacks_hold_mark(d))
+        ORDER BY d.dead_lettered_at, d.dead_letter_id"],
+        needs: ["wh_dead_letters"];
+
     EDITED = ["
         SELECT d.dead_letter_id FROM wh_dead_letters AS d
         WHERE d.dead_letter_id = ANY ($ids) AND edited_copy_of(d) IS NOT NULL"],
@@ -201,6 +208,8 @@ pub struct ResolvedLetter {
     pub covered: Vec<Postponement>,
     /// The message that `dlq edit` sent in its place.
     pub edited_copy: Option<Uuid>,
+    /// Whether it is held without the mark that this release needs, so that another hold adds that.
+    pub lacks_hold_mark: bool,
 }
 
 impl ResolvedLetter {
@@ -430,6 +439,11 @@ pub async fn find_requeued_before(
     Ok(rows.into_iter().map(|row| (row.id, row.in_work)).collect())
 }
 
+/// Finds the dead letters whose holds the service can end by itself.
+pub async fn find_weak_holds(tx: &mut ReadTx<'_>) -> Result<Vec<Uuid>> {
+    tx.fetch_ids("check the holds", statement(WEAK_HOLDS)).await
+}
+
 /// Locks dead letters in stream order and returns the locked ids. With `wait`, it waits up to the
 /// lock timeout; otherwise it skips locked rows.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid], wait: bool) -> Result<BTreeSet<Uuid>> {
@@ -451,6 +465,7 @@ impl FromRow<'_, PgRow> for ResolvedLetter {
             postponement: decode_postponement(row)?,
             covered: Vec::new(),
             edited_copy: row.try_get("edited_copy")?,
+            lacks_hold_mark: row.try_get("lacks_hold_mark")?,
         })
     }
 }
@@ -589,6 +604,7 @@ impl FromRow<'_, PgRow> for DeadLetter {
             recovery_status: RecoveryStatus::from_i32(row.try_get("recovery_status")?),
             recovery_attempts: row.try_get("recovery_attempts")?,
             next_recovery_at,
+            last_recovery_at: row.try_get("last_recovery_at")?,
             recovered_at: row.try_get("recovered_at")?,
             generation: row.try_get("generation")?,
             disposition: Disposition::from_i32(row.try_get("disposition")?),

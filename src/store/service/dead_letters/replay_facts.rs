@@ -47,6 +47,13 @@ queries! {
     TYPICAL_COLUMNS = [include_str!("replay_facts/habits.sql")];
     RECORDED_KINDS = [include_str!("replay_facts/recorded_kinds.sql")];
 
+    // The kinds of the types that the service has registered. It records no assembly.
+    REGISTERED = ["
+        SELECT asked.name AS message_type, t.kind = 'event' AS is_event, NULL::int AS flags
+        FROM unnest($types::text[]) AS asked (name)
+        JOIN registered_types AS t ON t.clr_type_name = split_part(asked.name, ',', 1)
+        WHERE t.kind IN ('event', 'command')"];
+
     // Which of these types are events, because projections follow them.
     PROJECTED = ["
         SELECT DISTINCT unversioned_type(a.message_type) AS message_type, true AS is_event,
@@ -93,6 +100,8 @@ struct DetailsRow {
     was_replayed_late: bool,
     saved_is_event: Option<bool>,
     has_hops: bool,
+    lacks_metadata: bool,
+    lacks_data_subjects: bool,
     was_tried: bool,
     was_discarded: bool,
     postponements: Option<Json<Vec<Postponement>>>,
@@ -199,6 +208,8 @@ impl DetailsRow {
             observation_count: self.observation_count,
             saved_is_event: self.saved_is_event,
             has_hops: self.has_hops,
+            lacks_metadata: self.lacks_metadata,
+            lacks_data_subjects: self.lacks_data_subjects,
             recovery_was_tried: self.was_tried,
             was_replayed_late: self.was_replayed_late,
             follower_ran: self.follower_ran,
@@ -435,8 +446,8 @@ struct TypicalColumnsRow {
 }
 
 /// Infers the typical column values of each of these inbox message types from the newest rows and
-/// events, and from the last events of `streams`. A quiet inbox has no rows, so the audit log comes
-/// last.
+/// events, and from the last events of `streams`. A quiet inbox has no rows, so the service's
+/// registrations and the audit log can still give the kind.
 pub async fn infer_typical_columns(
     tx: &mut ReadTx<'_>,
     types: &BTreeSet<String>,
@@ -463,6 +474,10 @@ pub async fn infer_typical_columns(
         let is_missing = |name: &&String| rows.iter().all(|row| row.message_type != **name);
         Vec::from_iter(names.iter().filter(is_missing).cloned())
     };
+    if rows.len() < names.len() && tx.can_check("wh_message_type_registry") {
+        let query = statement(REGISTERED).param("types", find_missing(&rows));
+        rows.extend(tx.fetch_all(ERROR_CONTEXT, query).await?);
+    }
     if rows.len() < names.len() && tx.capabilities().has_table("wh_message_associations") {
         let query = statement(PROJECTED).param("types", find_missing(&rows));
         rows.extend(tx.fetch_all(ERROR_CONTEXT, query).await?);

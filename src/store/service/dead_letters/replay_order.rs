@@ -17,9 +17,9 @@ use crate::domain::replay::arrival::{ArrivalGap, ReceivedEvent, WaitingEvent};
 use crate::domain::replay::choice::replay_table;
 use crate::domain::replay::earlier::{DeadLetterLane, StreamDeadLetter};
 use crate::domain::replay::order::LaterEvents;
+use crate::domain::replay::origin::Origin;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
-use crate::store::column;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::fragments::OUTBOX_LINE;
@@ -27,7 +27,7 @@ use crate::store::service::fragments::OUTBOX_LINE;
 queries! {
     FOLLOWERS = [OUTBOX_LINE, include_str!("replay_order/followers.sql")], needs: ["wh_dead_letters"];
     OPEN_LETTERS = [include_str!("replay_order/open_letters.sql")], needs: ["wh_dead_letters"];
-    FOLLOW_RECENT_REPLAY = [include_str!("replay_order/follow_recent_replay.sql")];
+    LETTERS_AHEAD = [include_str!("replay_order/letters_ahead.sql")], needs: ["wh_dead_letters"];
     LEFT_BEHIND = [include_str!("replay_order/left_behind.sql")], needs: ["wh_dead_letters"];
     LATER_EVENTS = [include_str!("replay_order/later_events.sql")], needs: ["wh_dead_letters"];
     WAITING_EVENTS = [include_str!("replay_order/waiting_events.sql")], needs: ["wh_inbox_state", "wh_dead_letters"];
@@ -50,6 +50,7 @@ struct StreamLetterRow {
     version: Option<i32>,
     origin: Option<String>,
     origin_sequence: Option<i64>,
+    origin_version: Option<i64>,
     first_arrival: Option<Instant>,
     first_position: Option<i64>,
     is_event: Option<bool>,
@@ -83,7 +84,11 @@ impl StreamLetterRow {
             emission_rank: self.emission_rank,
             emitted_at: self.emitted_at,
             version: self.version,
-            origin: self.origin.zip(self.origin_sequence),
+            origin: Origin::new(
+                self.origin.as_deref(),
+                self.origin_version,
+                self.origin_sequence,
+            ),
             first_arrival: self.first_arrival,
             first_position: self.first_position,
             is_event: self.is_event,
@@ -141,20 +146,34 @@ pub async fn fetch_stream_letters(
         .collect())
 }
 
-/// Finds the dead letters that continue a recent replay of their inbox stream.
-pub async fn find_following_recent_replay(
+/// Finds the unsent dead letters that are ahead of these outbox messages, in their order. Of a long
+/// queue it returns the last ones, because if those are overtaken, all are.
+pub async fn find_letters_ahead(
     tx: &mut ReadTx<'_>,
-    letters: &[&DeadLetter],
-) -> Result<BTreeSet<Uuid>> {
-    if letters.is_empty() {
-        return Ok(BTreeSet::new());
-    }
+    messages: &[Uuid],
+) -> Result<BTreeMap<Uuid, Vec<Uuid>>> {
+    const MAX_LETTERS: usize = 20;
 
-    let query = statement(FOLLOW_RECENT_REPLAY)
-        .param("dead_letters", column(letters, |it| it.dead_letter_id))
-        .param("streams", column(letters, |it| it.stream()));
-    tx.fetch_ids("look for recent replays in the streams", query)
-        .await
+    let mut by_message = BTreeMap::new();
+    if messages.is_empty() {
+        return Ok(by_message);
+    }
+    let query = statement(LETTERS_AHEAD).param("messages", messages);
+    let rows: Vec<(Uuid, Option<Uuid>, Option<Uuid>)> = tx
+        .fetch_all("look for earlier dead letters in the streams", query)
+        .await?;
+
+    for of_stream in rows.chunk_by(|(stream, ..), (other, ..)| stream == other) {
+        let mut letters = Vec::new();
+        for &(_, message, letter) in of_stream {
+            letters.extend(letter);
+            if let Some(message) = message {
+                let last = &letters[letters.len().saturating_sub(MAX_LETTERS)..];
+                by_message.insert(message, last.to_vec());
+            }
+        }
+    }
+    Ok(by_message)
 }
 
 #[derive(FromRow)]
@@ -232,6 +251,7 @@ struct WaitingEventRow {
     was_requeued: bool,
     sender: Option<String>,
     sequence: Option<i64>,
+    sent_version: Option<i64>,
     sent_at: Instant,
 }
 
@@ -274,7 +294,7 @@ async fn fetch_waiting_events(
             message_id: row.id,
             sent_at: Some(row.sent_at),
             first_arrival: (!row.was_requeued).then_some(row.received_at),
-            origin: row.sender.zip(row.sequence),
+            origin: Origin::new(row.sender.as_deref(), row.sent_version, row.sequence),
         };
         by_stream
             .entry(row.stream_id)

@@ -48,12 +48,12 @@ queries! {
     TRACES_ELSEWHERE = [include_str!("replay_owners/traces_elsewhere.sql")],
         needs: ["wh_message_deduplication"];
 
-    // Finds unrecovered copies of these dead letters in another schema. Unqualified names refer to
+    // Finds copies of these dead letters in another schema. Unqualified names refer to
     // that schema.
     COPIES_ELSEWHERE = ["
-        SELECT d.dead_letter_id AS id
+        SELECT d.dead_letter_id, d.recovered_at IS NULL
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($dead_letters) AND d.recovered_at IS NULL"],
+        WHERE d.dead_letter_id = ANY ($dead_letters)"],
         needs: ["wh_dead_letters"];
 }
 
@@ -133,6 +133,11 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
     }
 
     let (mut evidence, other_schemas) = gather_local_evidence(tx, &letters, &mut result).await?;
+    let may_be_only_here = tx.capabilities().shares_dead_letters_with.is_empty()
+        && !other_schemas.iter().any(|other| other.hides_dead_letters);
+    for evidence in evidence.values_mut() {
+        evidence.is_only_here = may_be_only_here;
+    }
     gather_foreign_evidence(tx, &other_schemas, &letters, &result.events, &mut evidence).await?;
 
     let sharing_services = &tx.capabilities().shares_dead_letters_with;
@@ -309,6 +314,8 @@ struct OtherSchema {
     schema: String,
     service: bool,
     dead_letters: bool,
+    /// It has a table of dead letters that this role can't read.
+    hides_dead_letters: bool,
     traces: bool,
 }
 
@@ -396,12 +403,13 @@ async fn gather_evidence_in_schema(
 
     if schema.dead_letters {
         let query = statement(COPIES_ELSEWHERE).param("dead_letters", ids);
-        for letter in tx.fetch_ids::<Vec<_>>(error_context, query).await? {
-            evidence
-                .entry(letter)
-                .or_default()
-                .schemas_with_copy
-                .push(schema.schema.clone());
+        let copies: Vec<(Uuid, bool)> = tx.fetch_all(error_context, query).await?;
+        for (letter, is_unrecovered) in copies {
+            let evidence = evidence.entry(letter).or_default();
+            evidence.is_only_here = false;
+            if is_unrecovered {
+                evidence.schemas_with_copy.push(schema.schema.clone());
+            }
         }
     }
 

@@ -42,10 +42,6 @@ struct TotalsBucket {
     overdue: i64,
     /// How many of them were given up in the last day without a disposition.
     unexplained: i64,
-    /// How many of them an ordinary deploy wouldn't retry.
-    outlasts_deploy: i64,
-    /// How many of those even an upgrade of the library wouldn't retry.
-    outlasts_upgrade: i64,
     /// Whether any of them is pending, and has failed in a receptor.
     has_begun_receptors: bool,
     oldest: Instant,
@@ -53,7 +49,7 @@ struct TotalsBucket {
 }
 
 impl TotalsBucket {
-    fn is_held_until_deploy(&self) -> bool {
+    fn has_weak_hold(&self) -> bool {
         self.status == DeadLetterStatus::OnHold && !self.is_held_indefinitely
     }
 
@@ -198,20 +194,8 @@ impl DeadLetterVitals {
         self.sum(|bucket| bucket.status == DeadLetterStatus::NeedsDecision)
     }
 
-    pub fn held_until_deploy_count(&self) -> i64 {
-        self.sum(TotalsBucket::is_held_until_deploy)
-    }
-
-    /// Counts the dead letters that are held until the next deploy, which won't retry them.
-    pub fn held_beyond_deploy_count(&self) -> i64 {
-        let held = self.buckets.iter().filter(|it| it.is_held_until_deploy());
-        held.map(|bucket| bucket.outlasts_deploy).sum()
-    }
-
-    /// Counts those of them that no deploy retries, not even one that upgrades the library.
-    pub fn held_beyond_upgrade_count(&self) -> i64 {
-        let held = self.buckets.iter().filter(|it| it.is_held_until_deploy());
-        held.map(|bucket| bucket.outlasts_upgrade).sum()
+    pub fn weak_hold_count(&self) -> i64 {
+        self.sum(TotalsBucket::has_weak_hold)
     }
 
     /// Counts the dead letters that `--status detached` matches.
@@ -287,8 +271,6 @@ impl FromRow<'_, PgRow> for TotalsBucket {
             count: row.try_get("count")?,
             overdue: row.try_get("overdue")?,
             unexplained: row.try_get("unexplained")?,
-            outlasts_deploy: row.try_get("outlasts_deploy")?,
-            outlasts_upgrade: row.try_get("outlasts_upgrade")?,
             has_begun_receptors: row.try_get("has_begun_receptors")?,
             oldest: row.try_get("oldest")?,
             newest: row.try_get("newest")?,

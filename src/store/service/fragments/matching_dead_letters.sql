@@ -12,7 +12,7 @@
     FROM passing AS d
     LEFT JOIN LATERAL (
         SELECT * FROM letter_postponement_of(d) AS found
-        WHERE $spared_kinds::text[] IS NOT NULL OR $no_op_states::text[] && '{held-by-operator,held-until-deploy}'
+        WHERE $spared_kinds::text[] IS NOT NULL OR 'held-by-operator' = ANY ($no_op_states::text[])
     ) AS postponed ON true
     CROSS JOIN LATERAL (
         SELECT CASE
@@ -29,9 +29,8 @@
                  AND has_disposition(d, 'mark-permanently-failed') THEN 'given-up-by-operator'
             WHEN 'given-up-by-service' = ANY ($no_op_states) AND has_recovery_status(d, 'given-up')
                  AND NOT has_disposition(d, 'mark-permanently-failed') THEN 'given-up-by-service'
-            WHEN 'held-by-operator' = ANY ($no_op_states) AND has_own_postponement(d, postponed, 'held') THEN 'held-by-operator'
-            WHEN 'held-until-deploy' = ANY ($no_op_states) AND has_own_postponement(d, postponed, 'held-until-deploy')
-                THEN 'held-until-deploy'
+            WHEN 'held-by-operator' = ANY ($no_op_states) AND has_own_postponement(d, postponed, 'held') AND NOT lacks_hold_mark(d)
+                THEN 'held-by-operator'
             WHEN 'not-held' = ANY ($no_op_states) AND awaits_service(d) THEN 'not-held'
         END
         OFFSET 0

@@ -7,8 +7,13 @@
 WITH replayed AS MATERIALIZED (
     SELECT d.dead_letter_id, d.source_table, d.source_id, d.destination, d.sent_type AS message_type,
            d.perspective_name, d.envelope, item.placed_at, d.sent_stream_id AS stream_id,
-           -- The column of an import from a broker describes the delivery, and not the message.
-           coalesce(d.envelope -> 'metadata', CASE WHEN d.source_table <> 'broker' THEN d.metadata END, '{}') AS metadata,
+           CASE
+               WHEN NOT lacks_metadata(d) THEN coalesce(d.envelope -> 'metadata', d.metadata, '{}')
+               WHEN recovery_follows_message() AND d.envelope #> '{event_data,h}' IS NOT NULL THEN
+                   jsonb_build_object('MessageId', d.source_id, 'Hops', d.envelope #> '{event_data,h}')
+                   || jsonb_strip_nulls(jsonb_build_object('dc', d.envelope #> '{event_data,dc}'))
+               ELSE '{}'
+           END AS metadata,
            compute_partition(d.sent_stream_id) AS partition_number,
            from_message.columns || coalesce(from_event.columns, '{}') || from_letter.columns || item.inferred
                || from_image.columns || jsonb_build_object('scheduled_for', item.scheduled_for) AS known,
@@ -33,12 +38,14 @@ WITH replayed AS MATERIALIZED (
             'is_event', false, 'flags', 0,
             'scope', CASE WHEN NOT has_saved_row(d) THEN scope_in_hops(d.envelope #> '{event_data,h}') END,
             'priority', CASE WHEN NOT has_saved_row(d) OR d.envelope ->> 'priority' IS NULL
-                THEN coalesce(try_int(d.envelope #>> '{event_data,pri}'), default_priority()) END
+                THEN coalesce(nullif(try_int(coalesce(d.envelope #>> '{event_data,Priority}', d.envelope #>> '{event_data,pri}')), 0),
+                              default_priority()) END
         ) || CASE WHEN is_received(d) THEN jsonb_build_object(
             'handler_name', left(substring(regexp_replace(d.sent_type, '[`,[].*$', '') FROM '[^.+]*$'),
                                  500 - length('Handler')) || 'Handler',
             'source_service_id', try_uuid(d.envelope #>> '{event_data,sid}'),
-            'source_commit_sequence', coalesce(origin_sequence_of(d.envelope -> 'event_data'), 0)
+            'source_commit_sequence', coalesce(origin_sequence_of(d.envelope -> 'event_data'), 0),
+            'source_stream_version', origin_version_of(d.envelope -> 'event_data')
         ) ELSE '{}' END AS columns
     ) AS from_message
     LEFT JOIN LATERAL (

@@ -29,11 +29,6 @@ queries! {
         WHERE has_failed(w) AND w.processed_at IS NULL AND is_rejected_by_broker(w)
         ORDER BY w.scheduled_for DESC NULLS LAST
         LIMIT 1"];
-    STREAMS_WITH_LETTERS = ["
-        SELECT DISTINCT d.stream_id AS id FROM wh_dead_letters AS d
-        WHERE d.stream_id = ANY ($streams) AND d.source_table = 'wh_outbox'
-          AND is_open(d) AND stands_for_message(d) AND NOT is_back_in_queue(d)"],
-        needs: ["wh_dead_letters"];
 }
 
 #[derive(FromRow)]
@@ -188,17 +183,4 @@ pub async fn has_park_of_trial(tx: &mut ReadTx<'_>, parks: Vec<Uuid>) -> Result<
 pub async fn find_next_to_park(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Uuid>> {
     let query = statement(NEXT_TO_PARK).param("ids", ids);
     tx.fetch_ids("find the next messages", query).await
-}
-
-/// Finds which of these streams have an outbox dead letter that has yet to be sent.
-pub async fn find_streams_with_letters(
-    tx: &mut ReadTx<'_>,
-    streams: Vec<Uuid>,
-) -> Result<BTreeSet<Uuid>> {
-    if streams.is_empty() {
-        return Ok(BTreeSet::new());
-    }
-    let query = statement(STREAMS_WITH_LETTERS).param("streams", streams);
-    tx.fetch_ids("look for dead letters in the streams", query)
-        .await
 }

@@ -198,6 +198,9 @@ async fn read_evidence(tx: &mut ReadTx<'_>, query: Statement) -> Result<Evidence
         let id = row.id;
         let evidence = RerunEvidence {
             unchecked: row.list_unchecked(tx),
+            has_refused_id: tx.rules().gives_up_other_ids
+                && row.source_table.is(SourceTable::Outbox)
+                && !row.has_uuid_v7,
             likely_loss: row.likely_loss(running_since, rejection),
             ..row.into_evidence(knows_archive, refuses_mixing)
         };
@@ -223,6 +226,7 @@ struct RerunEvidenceRow {
     was_claimed: bool,
     began_receptors: bool,
     was_requeued: bool,
+    has_uuid_v7: bool,
     /// When its last attempt was over, if that is known.
     dead_lettered_at: Option<Instant>,
     /// Whether running it leads to a publish, which the broker may reject.
@@ -301,6 +305,7 @@ impl RerunEvidenceRow {
             is_stored: self.is_stored,
             likely_loss: None,
             unchecked: Vec::new(),
+            has_refused_id: false,
             may_be_cut_off: self.was_claimed && self.predates_stream,
             stream: StreamLifecycle {
                 purge: self

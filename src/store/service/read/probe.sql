@@ -43,7 +43,7 @@ WHERE c.relname = ANY ('{
     wh_service_instances, wh_instance_evictions, wh_service_config, wh_settings, wh_schema_versions,
     wh_log, wh_schema_migrations, wh_partition_ownership, wh_stream_purge_markers, wh_stream_lifecycle,
     wh_archive_restore_requests, wh_receptor_handled, wh_receptor_handled_coverage, wh_perspective_applied,
-    wh_collective_apply_progress, wh_mixed_stream_allowances,
+    wh_collective_apply_progress, wh_mixed_stream_allowances, wh_message_type_registry,
     wh_role_assignments, wh_published_partition_assignment, wh_perspective_registry, wh_unique_emission_claims,
     wh_multi_stream_runs, wh_multi_stream_run_streams,
     wh_lock_waiters, wh_operating_state, wh_operating_state_history, wh_operating_fleet_instances,

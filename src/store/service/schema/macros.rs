@@ -184,6 +184,7 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "stalls_sagas" => |_, it| Some(it.rules.stalls_sagas.to_string()),
         "if_only_failures_hold" => |args, it| choose(it.rules.only_failures_hold(), args),
         "if_claims_by_position" => |args, it| choose(it.rules.claims_by_position, args),
+        "if_marks_holds" => |args, it| choose(it.rules.marks_holds, args),
         "if_lends_failed_bit" => |args, it| choose(it.rules.lends_failed_bit, args),
         _ => return None,
     })

@@ -234,7 +234,12 @@ const NO_OPERATIONS: &str = "
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,
 /// its table, and the columns that statements read.
-const OPTIONAL_SHAPES: [(&str, &str, &str); 16] = [
+const OPTIONAL_SHAPES: [(&str, &str, &str); 17] = [
+    (
+        "registered_types",
+        "wh_message_type_registry",
+        "NULL::text AS clr_type_name, NULL::text AS kind",
+    ),
     (
         "lock_waiters",
         "wh_lock_waiters",
@@ -351,6 +356,7 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
         "wh_event_store" => vec![
             ("origin_service_id", "NULL::uuid"),
             ("origin_commit_sequence", "NULL::bigint"),
+            ("origin_stream_version", "NULL::bigint"),
             ("supersede_key", "NULL::text"),
             ("supersede_group", "NULL::text"),
             ("flags", "NULL::int"),

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
+use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::dispositions::{self, LetterState, OperatorNote};
@@ -17,6 +18,7 @@ use crate::store::service::dead_letters::copies::{CHECK_IMPORT, ImportCandidate}
 
 queries! {
     IMPORTED = [include_str!("imports/imported.sql"), rows::INSERT], tables: ["wh_dead_letters"];
+    RECOVERED = [include_str!("imports/recovered.sql")], needs: ["wh_dead_letters"];
 }
 
 /// Inserts exported dead letters, and returns the record that a later undo needs for each new one.
@@ -35,7 +37,7 @@ pub async fn import(
         .iter()
         .map(|candidate| candidate.source_id)
         .collect();
-    let linked_images = linked::snapshot(tx, &messages).await?;
+    let mut linked_images = linked::snapshot(tx, &messages).await?;
     let mut progress_before = CollectiveProgress::default();
     progress_before
         .read(
@@ -64,6 +66,14 @@ pub async fn import(
     let inserted = imported
         .insert(tx, error_context, "wh_dead_letters", &InsertColumns::Known)
         .await?;
+    if tx.rules().follows_message && candidates.iter().any(|candidate| candidate.recovered) {
+        // Each inserted dead letter has reopened the recovered ones of its message.
+        let query = statement(RECOVERED)
+            .param("lines", lines.to_vec())
+            .param("inserted", Vec::from_iter(inserted.iter().copied()));
+        let images: Vec<(Json<Value>,)> = tx.fetch_all(error_context, query).await?;
+        linked_images.extend(images.into_iter().map(|(image,)| image.0));
+    }
     linked::restore(tx, linked_images).await?;
     progress_to_restore.write(tx).await?;
 

@@ -50,6 +50,11 @@ queries! {
 
     KEEP_OUT_OF_SCAN = [RECENT_GENERATIONS, include_str!("recovery/keep_out_of_scan.sql")],
         needs: ["wh_dead_letters", "wh_dlq_probe_campaigns"];
+    // The service never clears this mark.
+    END_HOLDS = ["
+        UPDATE wh_dead_letters AS d SET held_by_operator = false
+        WHERE d.dead_letter_id = ANY ($dead_letters) AND d.held_by_operator"],
+        needs: ["wh_dead_letters.held_by_operator"];
     PREVIEW_IMAGES = [RECENT_GENERATIONS, include_str!("recovery/preview_images.sql")],
         needs: ["wh_dead_letters", "wh_dlq_probe_campaigns"];
     POSITION_TAKEN = [include_str!("recovery/position_taken.sql")],
@@ -129,6 +134,10 @@ pub async fn recover(
     let keep_out = statement(KEEP_OUT_OF_SCAN).param("dead_letters", dead_letter_ids(replays));
     tx.enqueue("keep the dead letters out of the service's scan", keep_out)
         .await?;
+    if tx.rules().marks_holds {
+        let end_holds = statement(END_HOLDS).param("dead_letters", dead_letter_ids(replays));
+        tx.enqueue("end the holds", end_holds).await?;
+    }
 
     verify(tx, table, replays).await
 }
@@ -217,8 +226,8 @@ async fn verify(
     result_check::expect_no_deviations(tx, queries).await
 }
 
-/// Makes dead letters due so that the running service recovers them, since only the service knows
-/// an inbox message's handler and whether it is an event. Their recovery attempts are reset,
+/// Makes dead letters due so that the running service recovers them, for the inbox messages that
+/// only the service can rebuild. Their recovery attempts are reset,
 /// because with none left they would be held immediately.
 ///
 /// `letters` pairs each dead letter id with the stream of its message. The stream is stored too,
@@ -235,6 +244,7 @@ pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)])
     let values = letters.iter().map(|&(id, stream_id)| {
         let mut columns = json!({
             "recovery_attempts": 0,
+            "held_by_operator": false,
             "operator_disposition": Disposition::RETRY_NOW.as_i32(),
         });
         if let Some(stream_id) = stream_id {

@@ -462,7 +462,8 @@ async fn restore_observations(
 }
 
 /// The dead letter columns that a decision or note changes.
-pub(super) const DECISION_COLUMNS: [&str; 8] = [
+pub(super) const DECISION_COLUMNS: [&str; 9] = [
+    "held_by_operator",
     "recovery_status",
     "recovery_attempts",
     "recovered_at",
@@ -474,7 +475,8 @@ pub(super) const DECISION_COLUMNS: [&str; 8] = [
 ];
 
 /// The dead letter columns that a replay changes.
-pub(super) const REPLAY_COLUMNS: [&str; 8] = [
+pub(super) const REPLAY_COLUMNS: [&str; 9] = [
+    "held_by_operator",
     "recovery_status",
     "recovery_attempts",
     "recovered_at",

@@ -412,20 +412,16 @@ fn stopped_letters(vitals: &ServiceVitals) -> Vec<Problem> {
                           oldest,
                           ..
                       }| {
-        let (id, title, until_deploy) = match status {
+        let (id, title, weak_holds) = match status {
             DeadLetterStatus::OnHold => (
                 ProblemId::OnHold,
                 "On hold",
-                attention::describe_holds_until_deploy(totals),
+                attention::describe_weak_holds(totals),
             ),
-            DeadLetterStatus::Promoted => (ProblemId::Promoted, "Promoted", Vec::new()),
+            DeadLetterStatus::Promoted => (ProblemId::Promoted, "Promoted", None),
             _ => return None,
         };
-        let outlook = if until_deploy.is_empty() {
-            "The service won't retry them.".to_owned()
-        } else {
-            until_deploy.join(" ")
-        };
+        let outlook = weak_holds.unwrap_or_else(|| "The service won't retry them.".to_owned());
         let headline = counted(count, "dead letter is ", "dead letters are ") + status.in_prose();
 
         Some(Problem {

@@ -15,7 +15,7 @@ use crate::changes::report::wording::ActionWording;
 use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::dead_letters::give_up::GiveUpVerb;
 use crate::changes::verbs::dead_letters::hold::HoldVerb;
-use crate::changes::verbs::dead_letters::purge::OwnerGuard;
+use crate::changes::verbs::guards::flags::OwnerGuard;
 use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb};
 use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
@@ -106,7 +106,7 @@ pub async fn add_for_dead_letters(
         ReplayOptions::default().including_outage(),
         &context.settings,
     )?;
-    let hold = HoldVerb::indefinite(NoteAuthor::with_reason(context)?);
+    let hold = HoldVerb::new(NoteAuthor::with_reason(context)?);
     let give_up = GiveUpVerb {
         skips_handed_over: false,
         guard: OwnerGuard::default(),

@@ -181,6 +181,7 @@ fn failing_message(number: u128) -> Item {
 
 fn member(number: u128, message_type: &str, error: Option<&str>) -> ListedLetter {
     let letter = DeadLetter {
+        last_recovery_at: None,
         dead_letter_id: id(0x200 + number),
         source_table: SourceTable::Outbox.into(),
         source_id: id(0x300 + number),

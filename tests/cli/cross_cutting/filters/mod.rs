@@ -315,7 +315,7 @@ fn list_poison(db: &TestDatabase, filter: &[&str]) -> Vec<Value> {
 }
 
 /// An inbox row without a state row is never claimed, and `retry` repairs it.
-#[suite::test(full, any_era(V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_2603, V0_4521, V0_8901))]
 async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let lost = || {

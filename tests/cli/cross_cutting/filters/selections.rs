@@ -60,12 +60,12 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
     let steps: [(&[&str], &str, i64); 5] = [
         (
             &["park", "--accept-deletion"],
-            "scheduled_for = 'infinity'",
+            "scheduled_for > '9000-01-01'",
             18,
         ),
         (
             &["unpark", "--keep-attempts", "--include-postponed"],
-            "scheduled_for > now() AND scheduled_for < 'infinity'",
+            "scheduled_for > now() AND scheduled_for < '9000-01-01'",
             18,
         ),
         (
@@ -143,8 +143,9 @@ async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDa
         } else {
             "wh_inbox"
         };
-        let count =
-            |table: &str| format!("SELECT count(*) FROM {table} WHERE scheduled_for = 'infinity'");
+        let count = |table: &str| {
+            format!("SELECT count(*) FROM {table} WHERE scheduled_for > '9000-01-01'")
+        };
 
         (
             db.scalar(&count("wh_outbox")).await,

@@ -8,6 +8,7 @@ mod until_deploy;
 use serde_json::json;
 use uuid::Uuid;
 
+use crate::support::change::hold_until_deploy;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -64,13 +65,13 @@ async fn a_filter_says_what_it_leaves_out_and_an_id_what_it_overrides(db: TestDa
     }
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_release_asks_separately_about_other_peoples(db: TestDatabase) {
     for (postpone, release, still_postponed) in [
         (
             "park",
             "unpark --all",
-            "SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'",
+            "SELECT count(*) FROM wh_outbox WHERE scheduled_for > '9000-01-01'",
         ),
         (
             "dlq hold",
@@ -102,7 +103,7 @@ async fn a_release_asks_separately_about_other_peoples(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_sweep_and_a_stored_plan_respect_a_retry_time(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
     let row = db.insert(Row::outbox().failed("timeout")).await;
@@ -275,7 +276,7 @@ async fn a_hold_covers_a_promotion_until_its_holder_ends_it(db: TestDatabase) {
     assert_eq!(count_queued(&db).await, 1);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn an_unhold_ends_what_it_covers_if_that_is_asked_for_or_ones_own(db: TestDatabase) {
     for (decider, unholder, unhold) in [
         (COLLEAGUE, ME, "ID --include-postponed"),
@@ -284,7 +285,7 @@ async fn an_unhold_ends_what_it_covers_if_that_is_asked_for_or_ones_own(db: Test
         (ME, ME, "--all"),
     ] {
         let id = db.insert(DeadLetter::outbox_without_stream()).await;
-        change(&db, decider, &format!("dlq hold {id} --until-deploy")).expect_status(0);
+        hold_until_deploy(&db, decider, id).await;
         change(&db, ME, &format!("dlq hold {id}")).expect_status(0);
 
         let line = format!("dlq unhold {}", unhold.replace("ID", &id.to_string()));
@@ -295,13 +296,13 @@ async fn an_unhold_ends_what_it_covers_if_that_is_asked_for_or_ones_own(db: Test
     }
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn an_unhold_does_not_let_a_follower_overtake_what_it_restores(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = |age| DeadLetter::outbox().stream(stream).at(age);
     let first = db.insert(letter("-2m")).await;
     db.insert(letter("-1m")).await;
-    change(&db, COLLEAGUE, &format!("dlq hold {first} --until-deploy")).expect_status(0);
+    hold_until_deploy(&db, COLLEAGUE, first).await;
     change(&db, ME, "dlq hold --all").expect_status(0);
 
     change(&db, ME, "dlq unhold --all").expect_status(3);
@@ -322,7 +323,7 @@ async fn a_stored_plan_extends_a_later_decision_but_does_not_shorten_it(db: Test
     for line in [
         format!("park {short} --until +2h"),
         format!("park {long} --until +20h"),
-        format!("dlq hold {letter} --until-deploy"),
+        format!("dlq hold {letter}"),
     ] {
         change(&db, COLLEAGUE, &line).expect_status(0);
     }
@@ -340,7 +341,7 @@ async fn a_stored_plan_extends_a_later_decision_but_does_not_shorten_it(db: Test
     assert_eq!(db.scalar::<Vec<i32>>(hours).await, [2, 20]);
 }
 
-#[suite::test(each_era)]
+#[suite::test(each_era(V0_1024, V0_2603, V0_4521))]
 async fn followers_are_treated_like_the_matches_of_a_filter(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let row = |age| Row::outbox().stream(stream).at(age);
@@ -413,7 +414,7 @@ async fn a_hold_covers_a_reservation(db: TestDatabase) {
 #[suite::test(any_era)]
 async fn a_stored_unhold_restores_a_decision_whoever_applies_it(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox_without_stream()).await;
-    change(&db, COLLEAGUE, &format!("dlq hold {id} --until-deploy")).expect_status(0);
+    hold_until_deploy(&db, COLLEAGUE, id).await;
     // An operation that ends late must not count as the later decision.
     db.execute(
         "SET session_replication_role = replica;
@@ -431,7 +432,7 @@ async fn a_stored_unhold_restores_a_decision_whoever_applies_it(db: TestDatabase
     give_up.assert_stderr_contains("maria has held until the next deploy");
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_retry_time_that_an_unhold_keeps_is_still_respected(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox_without_stream()).await;
     change(
@@ -496,7 +497,7 @@ async fn a_stored_plan_skips_a_dead_letter_that_was_held_with_sql_since(db: Test
     }
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_stored_plan_respects_a_later_decision_below_the_planners_own(db: TestDatabase) {
     let row = db.insert(Row::outbox().failed("timeout")).await;
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;

@@ -72,10 +72,6 @@ const DEAD: Pairs = Pairs {
         (DeadLetter::outbox_without_stream, Some("dlq hold IDS")),
         (
             DeadLetter::outbox_without_stream,
-            Some("dlq hold IDS --until-deploy"),
-        ),
-        (
-            DeadLetter::outbox_without_stream,
             Some("dlq retry-by-service IDS --at +3h"),
         ),
         (
@@ -83,12 +79,11 @@ const DEAD: Pairs = Pairs {
             Some("promote IDS --generation 1"),
         ),
     ],
-    first: &["dlq hold", "dlq hold --until-deploy"],
+    first: &["dlq hold"],
     second: &[
         "dlq give-up",
         "dlq retry-by-service",
         "replay",
-        "dlq hold --until-deploy",
         "dlq sweep --generation 2",
         "dlq unhold",
     ],
@@ -175,7 +170,7 @@ async fn of_queued_messages(db: TestDatabase) {
     QUEUED.check(&db, People::WithOwnNames).await;
 }
 
-#[suite::test(full, any_era(V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_4521, V0_8901))]
 async fn of_dead_letters(db: TestDatabase) {
     DEAD.check(&db, People::WithOwnNames).await;
 }
@@ -185,7 +180,7 @@ async fn of_queued_messages_with_a_shared_login(db: TestDatabase) {
     QUEUED.check(&db, People::WithOwnRoles).await;
 }
 
-#[suite::test(full, any_era(V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_4521, V0_8901))]
 async fn of_dead_letters_with_a_shared_login(db: TestDatabase) {
     DEAD.check(&db, People::WithOwnRoles).await;
 }

@@ -30,7 +30,8 @@ async fn states(db: &TestDatabase) -> String {
 
 async fn schedule(db: &TestDatabase, id: Uuid) -> String {
     db.scalar(&format!(
-        "SELECT scheduled_for::text FROM wh_outbox WHERE message_id = '{id}'"
+        "SELECT CASE WHEN scheduled_for > '9000-01-01' THEN 'infinity' ELSE scheduled_for::text END
+         FROM wh_outbox WHERE message_id = '{id}'"
     ))
     .await
 }
@@ -87,7 +88,7 @@ async fn a_plan_by_filter_skips_what_its_planner_has_held_since(db: TestDatabase
     assert_eq!(count_queued(&db).await, 0);
 }
 
-#[suite::test(full, any_era(V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_4521, V0_8901))]
 async fn each_persons_hold_outlasts_the_others(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox_without_stream()).await;
     let people = [ME, COLLEAGUE, "noor"];
@@ -139,7 +140,7 @@ async fn each_persons_park_outlasts_the_others(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn a_stop_without_a_record_outlasts_ones_own(db: TestDatabase) {
     let row = db.insert(Row::outbox().parked()).await;
     db.insert(DeadLetter::outbox_without_stream().on_hold())
@@ -202,18 +203,21 @@ async fn an_undo_stays_with_a_change_while_a_flag_could_undo_more(db: TestDataba
     let unrelated = db
         .insert(DeadLetter::outbox_without_stream().at("-3h"))
         .await;
-    let command_in_stream = DeadLetter::outbox_since_0_2624().stream(Uuid::now_v7());
-    db.insert(command_in_stream.at("-2h")).await;
+    let stream = Uuid::now_v7();
+    let event = db.insert(Row::stored_event(stream, 1)).await;
+    db.insert(Row::stored_event(stream, 2)).await;
+    let overtaken = DeadLetter::outbox_since_0_2624().stream(stream);
+    db.insert(overtaken.source(event).at("-2h")).await;
     // This one only needs a decision again, so its order is no reason to refuse.
     let undecided = DeadLetter::outbox_since_0_2624().stream(Uuid::now_v7());
     db.insert(undecided.needs_decision().at("-1h")).await;
     operation(&db, ME, &format!("dlq hold {unrelated}"));
-    operation(&db, ME, "dlq give-up --status undecided");
+    operation(&db, ME, "dlq hold --status undecided");
 
     change(&db, ME, "undo").expect_status(3);
-    assert_eq!(states(&db).await, "2/2 4/3 2/0");
+    assert_eq!(states(&db).await, "2/2 2/2 2/0");
 
-    change(&db, ME, "undo --allow-unknown-order").expect_status(3);
+    change(&db, ME, "undo --allow-out-of-order").expect_status(3);
     assert_eq!(states(&db).await, "2/2 0/0 2/0");
 
     change(&db, ME, "undo").expect_status(5);
@@ -380,7 +384,7 @@ async fn an_undo_does_not_bring_back_a_park_that_has_ended(db: TestDatabase) {
     assert_eq!(schedule(&db, id).await, original);
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn an_undo_of_a_hold_suggests_unhold_after_a_note(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox_without_stream()).await;
     let hold = operation(&db, ME, &format!("dlq hold {id}"));
@@ -391,7 +395,7 @@ async fn an_undo_of_a_hold_suggests_unhold_after_a_note(db: TestDatabase) {
     operation(&db, ME, &format!("dlq unhold {id}"));
 }
 
-#[suite::test(any_era(V0_4521, StandAlone))]
+#[suite::test(any_era(V0_4521, V0_8901))]
 async fn the_service_does_not_bring_back_a_park_that_a_promotion_has_ended(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
 
@@ -414,7 +418,7 @@ async fn the_service_does_not_bring_back_a_park_that_a_promotion_has_ended(db: T
     }
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_stream_park_says_what_it_has_not_stopped(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
@@ -456,7 +460,7 @@ async fn an_undo_does_not_run_ahead_of_a_colleagues_stream_park(db: TestDatabase
     assert_eq!(count_queued(&db).await, 1);
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_time_does_not_let_a_message_overtake_the_park_of_its_store_call(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream)).await;

@@ -213,19 +213,6 @@ impl Case for Dead {
                 "replay FILTER --include-postponed",
                 &[OwnHold, OthersHold, HeldWithSql, Imported, Compensated],
             ),
-            (
-                "dlq hold FILTER --until-deploy",
-                &[
-                    OwnHold,
-                    OwnPromotion,
-                    OthersHold,
-                    OthersPromotion,
-                    OthersRetryTime,
-                    HeldWithSql,
-                    Imported,
-                    Compensated,
-                ],
-            ),
             ("dlq hold FILTER", &[OwnHold]),
             (
                 "dlq unhold FILTER",
@@ -263,6 +250,10 @@ impl Case for Dead {
         match self {
             Self::OwnPromotion | Self::OthersPromotion => Row::outbox().failed("timeout"),
             Self::HeldByService => letter.needs_decision(),
+            Self::OthersHoldUntilDeploy => {
+                let letter = letter.needs_decision();
+                letter.column("operator_notes", note("hold: until the fix"))
+            }
             Self::HeldWithSql => held(letter),
             Self::Imported => held(letter).column("operator_notes", note("import: a backup")),
             Self::Compensated => held(letter).column("operator_notes", note("reconcile: overdue")),
@@ -275,12 +266,12 @@ impl Case for Dead {
             Self::OwnHold => &[(ME, "dlq hold IDS")],
             Self::OwnPromotion => &[(ME, "promote IDS --generation 1")],
             Self::OthersHold => &[(COLLEAGUE, "dlq hold IDS")],
-            Self::OthersHoldUntilDeploy => &[(COLLEAGUE, "dlq hold IDS --until-deploy")],
             Self::OthersEndedHold => &[(COLLEAGUE, "dlq hold IDS"), (COLLEAGUE, "dlq unhold IDS")],
             Self::OthersPromotion => &[(COLLEAGUE, "promote IDS --generation 1")],
             Self::OthersRetryTime => &[(COLLEAGUE, "dlq retry-by-service IDS --at +3h")],
             Self::WillBeRetried
             | Self::HeldByService
+            | Self::OthersHoldUntilDeploy
             | Self::HeldWithSql
             | Self::Imported
             | Self::Compensated => &[],
@@ -341,7 +332,7 @@ async fn of_queued_messages(db: TestDatabase) {
     check_table::<Queued>(&db).await;
 }
 
-#[suite::test(full, any_era(V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_4521, V0_8901))]
 async fn of_dead_letters(db: TestDatabase) {
     check_table::<Dead>(&db).await;
 }

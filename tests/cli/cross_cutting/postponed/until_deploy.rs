@@ -1,9 +1,11 @@
-//! A hold until the next deploy has the status of any other hold.
+//! A hold that whizbang 0.11.0 made until the next deploy has the status of any other hold.
 
 use super::{COLLEAGUE, ME, change};
+use crate::support::change::hold_until_deploy;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
+use crate::support::housekeeping::deploy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
@@ -17,19 +19,17 @@ fn run(db: &TestDatabase, line: &str) -> Output {
 }
 
 /// Holds one new dead letter until the next deploy.
-async fn hold_one(db: &TestDatabase, actor: &str) -> Output {
+async fn hold_one(db: &TestDatabase, actor: &str) {
     db.insert(Row::live_instance()).await;
     let held = db.insert(declined().column("recovery_status", 0)).await;
-    change(db, actor, &format!("dlq hold {held} --until-deploy")).expect_status(0)
+    hold_until_deploy(db, actor, held).await;
 }
 
 #[suite::test(each_era)]
 async fn screens_show_it_as_a_decision(db: TestDatabase) {
-    let result = hold_one(&db, COLLEAGUE).await;
+    hold_one(&db, COLLEAGUE).await;
 
-    run(&db, result.next_steps()[0]).assert_stdout_contains("on-hold");
-    let overview = run(&db, "overview");
-    overview.assert_stdout_contains("1 hold is meant to last until the next deploy");
+    run(&db, "dlq list").assert_stdout_contains("on-hold");
     for line in ["overview", "dlq list", "dlq groups", "dlq histogram"] {
         let output = run(&db, line);
         let text = output.stdout.clone() + &output.stderr;
@@ -54,32 +54,34 @@ async fn it_outlasts_a_note_but_not_a_later_attempt(db: TestDatabase) {
     assert_eq!(count(), 0);
 }
 
-#[suite::test(era(V0_1024))]
-async fn the_overview_says_if_a_deploy_will_not_release_it(db: TestDatabase) {
+#[suite::test(each_era(V0_1024, V0_8901))]
+async fn doctor_names_it_and_a_new_hold_makes_it_last(db: TestDatabase) {
     hold_one(&db, COLLEAGUE).await;
-
+    db.insert(declined()).await;
+    db.insert(declined().on_hold()).await;
+    let finding = || {
+        let findings = run(&db, "doctor -o json").json()["data"].take();
+        let mut findings = findings.as_array().unwrap().iter();
+        findings.find(|it| it["check"] == "holds").cloned()
+    };
     let mut screens = Screens::new();
-    for generation in ["shop/1.42.0", "whizbang/0.900.0"] {
-        let sql = format!("UPDATE wh_dead_letters SET generation = '{generation}'");
-        db.execute(&sql).await;
-        screens.add(&run(&db, "overview"));
-    }
-
-    // Without retries left, an upgrade of the library doesn't release it either.
-    db.execute("UPDATE wh_dead_letters SET recovery_attempts = 99")
-        .await;
     screens.add(&run(&db, "overview"));
+
+    let remedy = finding().unwrap()["remedies"].to_string();
+    let (_, command) = remedy.split('`').nth(1).unwrap().split_once(' ').unwrap();
+    assert_eq!(command.split(' ').count(), 3, "{command}");
+    change(&db, ME, command).expect_status(0);
+
+    assert_eq!(finding(), None);
+    deploy(&db, "shop/2.0").await;
+    let held = run(&db, "dlq list --status on-hold -o ids");
+    assert_eq!(held.stdout.lines().count(), 2);
 }
 
 #[suite::test(any_era)]
 async fn filters_fields_and_checks_count_it_as_on_hold(db: TestDatabase) {
     hold_one(&db, COLLEAGUE).await;
 
-    let hold: String = db
-        .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
-        .await;
-    let each = run(&db, &format!("audit show {hold} --each -o json"));
-    assert_eq!(each.json()["data"][0]["outcome"], "on-hold");
     let report = run(&db, "report -o json").json();
     assert_eq!(report["data"][0]["on_hold"].as_array().unwrap().len(), 1);
     for (status, count) in [("needs-decision", 0), ("undecided", 0), ("on-hold", 1)] {

@@ -20,7 +20,7 @@ async fn wait_for_blocked_sessions(db: &TestDatabase, sessions: i64) {
     .await;
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn two_operators_at_one_row_move_it_once(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db.insert(table.row()).await;
@@ -62,7 +62,7 @@ async fn two_operators_at_one_row_move_it_once(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_dead_letter_that_arrives_during_the_wait_is_left_alone(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = || WorkTable::Outbox.dead_letter().source(message);
@@ -94,7 +94,7 @@ async fn a_dead_letter_that_arrives_during_the_wait_is_left_alone(db: TestDataba
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_row_that_a_worker_locks_is_waited_for_or_skipped(db: TestDatabase) {
     let held = db.insert(Row::outbox()).await;
     let free = db.insert(Row::outbox()).await;
@@ -136,7 +136,7 @@ async fn a_row_that_a_worker_locks_is_waited_for_or_skipped(db: TestDatabase) {
     assert_eq!(failed, 1);
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
     // Hold a lock that stops the change just before it writes its audit record.
     db.execute(
@@ -182,7 +182,7 @@ async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_dry_run_of_a_locked_row_is_only_a_preview(db: TestDatabase) {
     let mut screens = Screens::new();
     let held = db.insert(Row::outbox()).await;
@@ -204,7 +204,7 @@ async fn a_dry_run_of_a_locked_row_is_only_a_preview(db: TestDatabase) {
     transaction.rollback().await.unwrap();
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_commit_that_the_server_refuses_is_recorded_as_failed(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     db.execute(

@@ -25,7 +25,7 @@ fn command_line<'a>(verb: &[&'a str], id: &'a str, flags: &[&'a str]) -> Vec<&'a
     [verb, &[id], flags].concat()
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn finished_rows_are_left_alone(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = text(db.insert(table.row().parked().processed("-1m")).await);
@@ -93,7 +93,7 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
     }
 }
 
-#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(quick, each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
     let schedule = db.insert(Row::schedule(1)).await;
     let gone = db.insert(Row::gone_instance()).await;
@@ -177,7 +177,7 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
     run_change(&db, 0, &["retry", &at_least_once, "--include-postponed"]);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox().processed("-1m")).await;
@@ -228,7 +228,7 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_refusal_that_no_flag_helps_names_none(db: TestDatabase) {
     let mut screens = Screens::new();
     let live = db.insert(long_lived_instance()).await;
@@ -261,7 +261,7 @@ async fn a_refusal_that_no_flag_helps_names_none(db: TestDatabase) {
     assert!(!item["message"].as_str().unwrap().contains("--"), "{item}");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
@@ -291,7 +291,7 @@ async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
     screens.add_field(&output, "/data/0/message");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_refusal_changes_nothing_and_is_recorded(db: TestDatabase) {
     let id = db.insert(Row::outbox().processed("-1m")).await;
     let before = db.checksum_wh_tables().await;
@@ -313,7 +313,7 @@ async fn a_refusal_changes_nothing_and_is_recorded(db: TestDatabase) {
     assert_eq!(records, (5, 5));
 }
 
-#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
     let mut screens = Screens::new();
     let live = db.insert(long_lived_instance()).await;
@@ -350,7 +350,7 @@ async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn unknown_ids_do_not_stop_the_rest(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
@@ -367,7 +367,7 @@ async fn unknown_ids_do_not_stop_the_rest(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn approval_and_usage_come_first_and_leave_no_record(db: TestDatabase) {
     let id = text(db.insert(Row::outbox().processed("-1m")).await);
     for verb in VERBS {

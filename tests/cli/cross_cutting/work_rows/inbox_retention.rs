@@ -8,7 +8,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-#[suite::test(full, each_era)]
+#[suite::test(full, each_era(V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     let inbox = if db.era() >= Era::V0_2603 {

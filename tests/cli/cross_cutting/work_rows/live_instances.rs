@@ -39,7 +39,7 @@ fn assert_refused_as_leased(db: &TestDatabase, held: &str) {
     }
 }
 
-#[suite::test(full, any_era(V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_4521, V0_8901))]
 async fn a_row_of_an_instance_that_the_service_calls_alive_is_left_alone(db: TestDatabase) {
     let instance = db.insert(pooled_instance()).await;
     for table in WorkTable::ALL {
@@ -82,7 +82,7 @@ async fn without_the_function_the_window_of_the_instance_counts(db: TestDatabase
     run_change(&db, 0, &["release-lease", &text(abandoned)]);
 }
 
-#[suite::test(each_era(V0_4521, StandAlone))]
+#[suite::test(each_era(V0_4521, V0_8901))]
 async fn liveness_is_not_guessed_if_the_function_fails(db: TestDatabase) {
     let instance = db.insert(pooled_instance()).await;
     let held = text(db.insert(Row::outbox().leased_by(instance, "5m")).await);

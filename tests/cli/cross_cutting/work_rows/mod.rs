@@ -72,8 +72,10 @@ pub async fn fetch_column(
 ) -> Option<String> {
     let name = state_table(db, table);
     let key = table.key_column();
+    // Either form of a park reads as `infinity`.
     db.scalar(&format!(
-        "SELECT {column}::text FROM {name} WHERE {key} = '{id}'"
+        "SELECT regexp_replace({column}::text, '^9999-01-01 .*', 'infinity')
+         FROM {name} WHERE {key} = '{id}'"
     ))
     .await
 }

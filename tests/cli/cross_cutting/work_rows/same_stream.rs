@@ -46,7 +46,7 @@ fn warnings(output: &Output) -> Vec<String> {
         .collect()
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDatabase) {
     let mut screens = Screens::new();
     for row in [Row::outbox as fn() -> Row, Row::perspective_event] {
@@ -77,7 +77,7 @@ async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDat
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_row_that_is_refused_still_keeps_the_others_waiting(db: TestDatabase) {
     let mut screens = Screens::new();
     let live = db.insert(long_lived_instance()).await;
@@ -103,7 +103,7 @@ async fn a_row_that_is_refused_still_keeps_the_others_waiting(db: TestDatabase) 
     screens.add_field(&output, "/data/0/message");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn rows_that_are_let_go_together_do_not_block_each_other(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     for table in [WorkTable::Outbox, WorkTable::Perspective] {

@@ -8,7 +8,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn undo_changes_only_the_original_table_if_an_id_is_in_two(db: TestDatabase) {
     for verb in [&["park"][..], &["unpark"], &["retry"]] {
         let id = db.insert(Row::outbox().scheduled_in("1h")).await;
@@ -50,7 +50,7 @@ async fn undo_changes_only_the_original_table_if_an_id_is_in_two(db: TestDatabas
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_result_has_the_previous_schedule_and_cap_and_can_be_undone(db: TestDatabase) {
     let cases: [(&[&str], Row, Value, bool); 4] = [
         (&["park"], Row::outbox(), Value::Null, false),
@@ -92,7 +92,7 @@ async fn the_result_has_the_previous_schedule_and_cap_and_can_be_undone(db: Test
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_undo_command_names_the_service(db: TestDatabase) {
     let ids = [
         db.insert(Row::outbox().failed("boom").scheduled_in("5m"))
@@ -114,7 +114,7 @@ async fn the_undo_command_names_the_service(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn the_undo_command_repeats_the_url_without_its_password(db: TestDatabase) {
     let id = text(db.insert(Row::outbox()).await);
     run_change(&db, 0, &["park", &id]);

@@ -19,7 +19,7 @@ async fn set_to_null(db: &TestDatabase, table: &str, column: &str, key: &str, id
     .await;
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     for table in WorkTable::ALL {
         let stream = Uuid::now_v7();
@@ -74,12 +74,11 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     }
 }
 
-#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     let mut screens = Screens::new();
-    let verbs: [&[&str]; 6] = [
+    let verbs: [&[&str]; 5] = [
         &["dlq", "hold"],
-        &["dlq", "hold", "--until-deploy"],
         &["dlq", "unhold", "--allow-unknown-order", "--allow-lossy"],
         &[
             "dlq",
@@ -159,7 +158,7 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     screens.add(&park);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
     let mut letters = Vec::new();
     for _ in 0..5 {
@@ -189,7 +188,7 @@ async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
     assert_eq!(code, "unreadable");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(db: TestDatabase) {
     let source = Uuid::now_v7();
     let odd = db
@@ -230,7 +229,7 @@ async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(d
     assert!(held["warnings"].to_string().contains(&text(odd)), "{held}");
 }
 
-#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;
     for at in ["294276-12-31T23:59:59.999999Z", "-infinity", "infinity"] {

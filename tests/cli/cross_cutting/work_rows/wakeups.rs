@@ -143,7 +143,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     screens.add_field(&output, "/data/0/message");
 }
 
-#[suite::test(any_era)]
+#[suite::test(any_era(V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn promoting_a_row_that_blocks_nothing_notifies_no_worker(db: TestDatabase) {
     let owner = db.insert(long_lived_instance()).await;
     let mut wakeups = Wakeups::listen(&db, &[owner]).await;
@@ -158,7 +158,7 @@ async fn promoting_a_row_that_blocks_nothing_notifies_no_worker(db: TestDatabase
     }
 }
 
-#[suite::test(any_era(V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_2603, V0_4521, V0_8901))]
 async fn what_the_service_queued_is_sent_after_the_commit(db: TestDatabase) {
     let owner = db.insert(long_lived_instance()).await;
     let id = db.insert(Row::outbox().scheduled_in("5m")).await;

@@ -23,7 +23,8 @@ async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
         for id in [by_operator, by_service] {
             let before = fetch_status_and_disposition(&db, id).await;
             let id_text = id.to_string();
-            let args = [verb, &id_text, "--allow-lossy"];
+            let mut args = vec![verb, &id_text];
+            args.extend((verb != "hold").then_some("--allow-lossy"));
             let output = run(&db, &args).expect_status(6);
             output.assert_stdout_contains("--override-disposition");
             screens.add(&output);

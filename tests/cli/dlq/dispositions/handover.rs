@@ -25,13 +25,7 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
         };
         let id = db.insert(row).await.to_string();
 
-        // `hold --until-deploy` is a handover too, because a deploy or campaign ends it
-        // automatically.
-        for verb in [
-            &["unhold"][..],
-            &["retry-by-service"],
-            &["hold", "--until-deploy"],
-        ] {
+        for verb in HANDOVERS {
             for (flag, code) in [
                 ("--override-disposition", "at-most-once"),
                 ("--break-at-most-once", "given-up"),
@@ -120,13 +114,9 @@ async fn one_change_revives_only_the_newest_dead_letter_of_a_message() {
 }
 
 /// Verbs that let the service run a message, now or later.
-const HANDOVERS: [&[&str]; 3] = [
-    &["unhold"],
-    &["retry-by-service"],
-    &["hold", "--until-deploy"],
-];
+const HANDOVERS: [&[&str]; 2] = [&["unhold"], &["retry-by-service"]];
 
-#[suite::test(full, any_era)]
+#[suite::test(full, any_era(V0_1024, V0_2603, V0_4521, StandAlone))]
 async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
     for table in WorkTable::ALL {
         let work = table.row();
@@ -217,7 +207,7 @@ async fn an_earlier_recovery_does_not_prevent_a_handover(db: TestDatabase) {
     .expect_status(0);
 }
 
-#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(full, any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase) {
     add_billing_service(&db).await;
     let mover = Uuid::now_v7();
@@ -293,6 +283,10 @@ async fn handing_over_a_dead_letter_of_unknown_owner_needs_assume_own(db: TestDa
             .await
             .to_string();
         add_billing_service(&db).await;
+        if db.era() > Era::V0_962 {
+            db.execute("INSERT INTO billing_svc.wh_dead_letters TABLE wh_dead_letters")
+                .await;
+        }
 
         let schema = ["--schema", "orders_svc", "-o", "json"];
         let output = run(&db, &[verb, &[&unknown], &schema].concat()).expect_status(6);

@@ -9,7 +9,6 @@ use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
-use crate::support::screens::Screens;
 
 #[suite::test(quick, any_era)]
 async fn a_hold_outlasts_deploys(db: TestDatabase) {
@@ -35,37 +34,6 @@ async fn a_hold_outlasts_deploys(db: TestDatabase) {
             "{notes}"
         );
     }
-}
-
-#[suite::test(each_era)]
-async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: TestDatabase) {
-    let mut screens = Screens::changing_in(&[Era::V0_2603]);
-    let id = db.insert(DeadLetter::outbox()).await;
-
-    let output = run(&db, &["hold", &id.to_string(), "--until-deploy"]).expect_status(0);
-    assert_eq!(fetch_status_and_disposition(&db, id).await, (2, 0));
-
-    db.execute("SELECT reset_dead_letters_for_generation('the-next-build')")
-        .await;
-    let stays = db.era() >= Era::V0_2603;
-    assert_eq!(
-        fetch_status_and_disposition(&db, id).await,
-        (if stays { 2 } else { 0 }, 0)
-    );
-    screens.add(&output);
-
-    // If it was given up, the hold is what hands it to a damaging retry.
-    let given_up = DeadLetter::outbox_without_stream().given_up();
-    let id = db.insert(given_up).await.to_string();
-    let hold = ["hold", &id, "--until-deploy", "--override-disposition"];
-    let output = run(&db, &hold).expect_status(if stays { 0 } else { 6 });
-    assert_eq!(
-        output
-            .stdout
-            .contains(&format!("`whizbang replay {id} --actor ana --reason '..'`")),
-        !stays,
-        "{output:?}"
-    );
 }
 
 #[suite::test(any_era)]

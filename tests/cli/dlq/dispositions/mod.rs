@@ -3,6 +3,7 @@
 mod give_up;
 mod handover;
 mod hold;
+mod marks;
 mod note;
 mod recording;
 mod retry_by_service;

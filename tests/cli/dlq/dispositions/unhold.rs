@@ -41,7 +41,6 @@ async fn unhold_brings_back_the_recovery_time_from_before_the_hold(db: TestDatab
     let id_text = id.to_string();
 
     run(&db, &["hold", &id_text]).expect_status(0);
-    run(&db, &["hold", &id_text, "--until-deploy", "--allow-lossy"]).expect_status(0);
     run(&db, &["unhold", &id_text, "--allow-lossy"]).expect_status(0);
 
     let same: bool = db
@@ -134,18 +133,15 @@ async fn no_verb_promises_a_retry_if_none_is_left(db: TestDatabase) {
         .column("next_recovery_at", "2126-01-01T00:00:00Z");
     let id = db.insert(exhausted).await.to_string();
 
-    for verb in [
-        &["hold", "--until-deploy"][..],
-        &["unhold"],
-        &["retry-by-service"],
-    ] {
-        let output = run(&db, &[verb, &[&id]].concat()).expect_status(0);
+    run(&db, &["hold", &id]).expect_status(0);
+    for verb in ["unhold", "retry-by-service"] {
+        let output = run(&db, &[verb, &id]).expect_status(0);
         assert!(!output.stdout.contains("retries it"), "{output:?}");
         output.assert_stderr_contains("will give it up");
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::V0_4521]);
     let id = db

@@ -13,8 +13,7 @@ async fn an_approver_sees_the_selection_and_every_override() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;
 
-    let hold = "dlq hold --type Dual.* --until-deploy --override-disposition --rate 50/s --yes \
-                --actor maria";
+    let hold = "dlq hold --type Dual.* --override-disposition --rate 50/s --yes --actor maria";
     let hold: Vec<&str> = hold.split(' ').collect();
     let planned = guarded.run(&guarded.maria, &hold).expect_status(5).json();
     let id = planned["summary"]["operation_id"].as_str().unwrap();
@@ -34,11 +33,7 @@ async fn an_approver_sees_the_selection_and_every_override() {
     screens.add(&run_as_omar(&show));
 
     let approved = run_as_omar(&["operation", "approve", id, "--yes", "--reason", "agreed"]);
-    for flag in [
-        "--type 'Dual.*'",
-        "--override-disposition",
-        "--until-deploy",
-    ] {
+    for flag in ["--type 'Dual.*'", "--override-disposition"] {
         approved.assert_stdout_contains(flag);
     }
     screens.add(&approved);

@@ -11,7 +11,7 @@ use crate::support::database::TestDatabase;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
     let outbox = || DeadLetter::outbox().message_type("Bulk.Placed");
     let message = Uuid::now_v7();
@@ -63,7 +63,7 @@ async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
     );
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn again_replays_the_open_dead_letter_beside_a_settled_one(db: TestDatabase) {
     for by_id in [false, true] {
         let kind = if by_id { "Ids.Placed" } else { "Filter.Placed" };
@@ -106,7 +106,7 @@ async fn again_replays_the_open_dead_letter_beside_a_settled_one(db: TestDatabas
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_small_selection_is_one_transaction_and_one_record(db: TestDatabase) {
     // Over a network, the number of statements determines the cost.
     let statements = |args: &[&str]| -> Vec<String> {
@@ -144,7 +144,7 @@ async fn a_small_selection_is_one_transaction_and_one_record(db: TestDatabase) {
         .expect_status(0);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDatabase) {
     for by_id in [false, true] {
         let name = if by_id { "Ids.Placed" } else { "Filter.Placed" };
@@ -204,7 +204,7 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn warnings_are_reported_by_kind(db: TestDatabase) {
     let mut screens = Screens::new();
     for count in 1..=3 {
@@ -227,7 +227,7 @@ async fn warnings_are_reported_by_kind(db: TestDatabase) {
     screens.add_field(&output, "/summary/warnings");
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-3h").parked())
@@ -287,7 +287,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
     }
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_preview_says_which_messages_it_is_about(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut ids = Vec::new();
@@ -316,7 +316,7 @@ async fn a_preview_says_which_messages_it_is_about(db: TestDatabase) {
     screens.add(&shown(&["--type", "Shop.Told.*"]));
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
     let mut screens = Screens::new();
     let letter = || DeadLetter::outbox().message_type("Bulk.Flags");
@@ -344,7 +344,7 @@ async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
     assert_eq!(totals(&done), [2, 2, 0, 0, 0]);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_filter_that_excludes_nothing_counts_as_no_filter(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     db.insert(Row::outbox()).await;

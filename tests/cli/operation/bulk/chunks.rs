@@ -63,7 +63,7 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
     );
 
     // Within each stream, the messages keep their order.
-    let order_column = if db.era() == Era::StandAlone {
+    let order_column = if db.era() >= Era::StandAlone {
         "emission_position"
     } else {
         "created_at"
@@ -295,8 +295,8 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
             "recovery_status = 4",
         ),
         (
-            format!("hold --until-deploy --override-disposition {hand_over}"),
-            "recovery_status = 2 AND operator_disposition = 0",
+            "hold --override-disposition".to_owned(),
+            "recovery_status = 2 AND operator_disposition = 2",
         ),
     ];
 

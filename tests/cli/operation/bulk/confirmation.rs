@@ -116,7 +116,7 @@ async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
     assert_eq!(states, "settled", "what was declined was never begun");
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::V0_1024, Era::V0_2603, Era::V0_4521]);
     insert_dead_letters(&db, 5).await;

@@ -34,7 +34,7 @@ async fn insert_dead_letters(db: &TestDatabase, count: usize) {
         .await;
     let id = |kind| {
         let hash = format!("md5('{kind}' || g + (SELECT count(*) FROM wh_dead_letters))");
-        format!("overlay(overlay({hash} PLACING '4' FROM 13) PLACING '8' FROM 17)::uuid")
+        format!("overlay(overlay({hash} PLACING '7' FROM 13) PLACING '8' FROM 17)::uuid")
     };
     let letter_id = id("letter");
     let message_id = id("message");

@@ -52,7 +52,7 @@ async fn count_parked(db: &TestDatabase) -> i64 {
     };
     let tables = ["wh_outbox", inbox, "wh_perspective_events"];
     let counts = tables
-        .map(|table| format!("(SELECT count(*) FROM {table} WHERE scheduled_for = 'infinity')"));
+        .map(|table| format!("(SELECT count(*) FROM {table} WHERE scheduled_for > '9000-01-01')"));
 
     db.scalar(&format!("SELECT {}", counts.join(" + "))).await
 }

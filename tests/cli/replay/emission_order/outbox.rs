@@ -224,7 +224,7 @@ async fn the_service_may_retry_a_stream_that_died_in_its_order(db: TestDatabase)
     assert_eq!(retried.json()["summary"]["done"], 3);
 }
 
-#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(any_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_leased_follower_with_a_lower_id_is_seen(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "ee", StoreCalls::Several).await;
@@ -307,7 +307,7 @@ async fn nothing_warns_about_ids_if_the_order_is_kept(db: TestDatabase) {
     }
 }
 
-#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, StandAlone))]
+#[suite::test(each_era(V0_962, V0_1024, V0_2603, V0_4521, V0_8901))]
 async fn a_replayed_command_does_not_make_the_order_of_the_events_unknown(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let messages = emit(&db, "cee", StoreCalls::Several).await;

@@ -62,7 +62,7 @@ async fn imports_that_are_replayed_one_by_one_keep_their_order(db: TestDatabase)
     assert_eq!(queue, Vec::from_iter(events.iter().map(|event| event.id)));
 }
 
-#[suite::test(each_era(V0_4521, StandAlone))]
+#[suite::test(each_era(V0_4521, V0_8901))]
 async fn stored_events_are_claimed_in_their_order(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let events = create_stream("eee");
@@ -140,7 +140,7 @@ async fn only_an_event_that_was_sent_later_supersedes_another(db: TestDatabase) 
     let mut keyed = library::metadata();
     keyed["sk"] = json!("shelf-4");
 
-    for (dead, waiting, code) in [(0, 1, "superseded"), (1, 0, "handed-over")] {
+    for (dead, waiting, code) in [(0, 1, json!("superseded")), (1, 0, json!(null))] {
         let events = create_stream("ee");
         db.insert(events[dead].stored_event()).await;
         insert_claimed(&db, &events[dead], keyed.clone()).await;

@@ -487,7 +487,7 @@ async fn without_an_instance_a_stream_that_needs_waves_is_skipped_whole(db: Test
     assert_eq!(db.scalar::<i64>(count_due).await, 4);
 }
 
-#[suite::test(each_era(V0_4521, StandAlone))]
+#[suite::test(each_era(V0_4521, V0_8901))]
 async fn nothing_waits_for_a_late_type_or_on_a_schema_with_positions(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     dead_stream(&db, [3, 2, 1]).await;

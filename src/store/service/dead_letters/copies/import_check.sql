@@ -9,11 +9,11 @@ SELECT r.dead_letter_id, r.source_table, r.source_id, r.stream_id,
        d.dead_letter_id IS NOT NULL AS there,
        coalesce(to_jsonb(d) - k.changing = to_jsonb(r) - k.changing, false) AS same
 FROM unnest($lines::text[]) WITH ORDINALITY AS l (line, ordinal)
-CROSS JOIN LATERAL json_populate_record(NULL::wh_dead_letters, l.line::json) AS r
+CROSS JOIN LATERAL exported_letter(l.line) AS r
 CROSS JOIN (
     SELECT '{recovery_status, recovery_attempts, last_recovery_at, next_recovery_at, recovered_at,
              retried_on_generations, operator_disposition, operator_notes, operator_actor, error_fingerprint,
-             error_fingerprint_version, stack_id}'::text[]
+             error_fingerprint_version, stack_id, failure_count, last_failed_at, held_by_operator}'::text[]
 ) AS k (changing)
 LEFT JOIN wh_dead_letters AS d ON d.dead_letter_id = r.dead_letter_id
 ORDER BY l.ordinal

@@ -12,6 +12,9 @@ SELECT
         ELSE 'whole'
     END AS body,
     coalesce(jsonb_typeof(d.envelope #> '{event_data,h}') = 'array', false) AS has_hops,
+    lacks_metadata(d) AS lacks_metadata,
+    CASE WHEN lacks_metadata(d) THEN d.envelope #> '{event_data,p}' @? 'strict $.**?(exists(@.dek) && exists(@.ct))' END IS TRUE
+        AS lacks_data_subjects,
     CASE WHEN has_saved_row(d) THEN (d.envelope ->> 'is_event')::boolean END AS saved_is_event,
     was_tried(d) AS was_tried,
     was_closed_without_running(d) AS was_discarded,

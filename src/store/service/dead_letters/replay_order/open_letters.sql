@@ -45,7 +45,8 @@ WITH letter AS NOT MATERIALIZED (
     -- kind, and those just ahead of a given one.
     SELECT m.*
     FROM (
-        SELECT m.dead_letter_id, m.is_given, m.has_yet_to_run, m.emitted_at, m.version, m.created_at, m.emission_position,
+        SELECT m.dead_letter_id, m.is_given, m.has_yet_to_run, m.emitted_at, m.created_at, m.emission_position,
+               CASE WHEN m.version < first_unstored_version() THEN m.version END AS version,
                CASE WHEN m.has_known_place OR m.queue = 'wh_perspective_events' AND m.ordering_id IS NOT NULL
                     THEN m.emission_rank END AS emission_rank,
                row_number() OVER same_kind AS place, lead(m.is_given) OVER lane AS is_ahead_of_given
@@ -65,6 +66,7 @@ SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream
        -- What orders a received event that the service has yet to store.
        CASE WHEN is_received(d) THEN d.envelope #>> '{event_data,sid}' END AS origin,
        CASE WHEN is_received(d) THEN origin_sequence_of(d.envelope -> 'event_data') END AS origin_sequence,
+       CASE WHEN is_received(d) THEN origin_version_of(d.envelope -> 'event_data') END AS origin_version,
        chosen.emitted_at,
        coalesce((promoted.before ->> 'received_at')::timestamptz, chosen.created_at) AS first_arrival,
        chosen.emission_position AS first_position,

@@ -2,13 +2,6 @@
 -- time, those of the last day are also counted by the hour in which they were dead-lettered.
 SELECT status_of(d) AS status, has_disposition(d, 'hold-indefinitely') AS is_held_indefinitely, could_run_again(d) AS could_run_again,
        d.recovery_status, d.failure_reason, d.source_table, hour.ago AS hours_ago,
-       -- As in `DeadLetter::is_released_by_deploy`.
-       count(*) FILTER (
-           WHERE sweep_keeps_held() OR NOT has_retries_left(d)
-              OR d.source_table <> 'broker' AND starts_with(d.generation COLLATE "C", 'whizbang/')
-                 AND d.generation <> 'whizbang/event-store-copy'
-       ) AS outlasts_deploy,
-       count(*) FILTER (WHERE sweep_keeps_held() OR NOT has_retries_left(d)) AS outlasts_upgrade,
        count(*) FILTER (WHERE CASE WHEN has_recovery_status(d, 'pending') THEN has_begun_receptors(d) END) > 0 AS has_begun_receptors,
        count(overdue_since(d)) AS overdue, count(*) FILTER (WHERE is_unexplained_give_up(d)) AS unexplained,
        count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest

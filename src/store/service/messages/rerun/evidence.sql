@@ -15,7 +15,7 @@
 )
 SELECT
     m.dead_letter_id AS id, m.source_table, m.stream_id, m.failure_reason, known.is_event,
-    event.event_id IS NOT NULL AS is_stored,
+    event.event_id IS NOT NULL AS is_stored, is_uuid_v7(m.source_id) IS TRUE AS has_uuid_v7,
     coalesce(m.source_table = 'wh_inbox' AND m.attempts_when_dlq > 0, false) AS was_claimed,
     has_begun_receptors(m) AS began_receptors, m.last_recovery_at IS NOT NULL AS was_requeued,
     m.dead_lettered_at, m.is_published IS TRUE AS is_published,

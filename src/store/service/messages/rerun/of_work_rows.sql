@@ -11,7 +11,8 @@ WITH message AS (
         UNION ALL
         SELECT w.stream_id, w.message_type, NULL, w.metadata,
                jsonb_build_object('is_event', w.is_event, 'event_data',
-                                  jsonb_build_object('sid', w.event_data -> 'sid', 'sseq', w.event_data -> 'sseq')),
+                                  jsonb_build_object('sid', w.event_data -> 'sid', 'sseq', w.event_data -> 'sseq',
+                                                     'sver', w.event_data -> 'sver')),
                (SELECT s.error FROM inbox_states AS s WHERE s.message_id = w.message_id)
         FROM inbox_rows AS w WHERE asked.source_table = 'wh_inbox' AND w.message_id = asked.id
         UNION ALL

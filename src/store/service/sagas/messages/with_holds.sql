@@ -7,7 +7,7 @@ FROM (
     CROSS JOIN LATERAL (
         VALUES (d.stream_id::text), (CASE WHEN $path::text[] IS NOT NULL THEN saga_id_of_letter($path, d) END)
     ) AS owner (saga_id)
-    WHERE has_recovery_status(d, 'held') AND d.operator_notes IS NOT NULL AND NOT is_projection_item(d)
+    WHERE has_recovery_status(d, 'held') AND (d.operator_notes IS NOT NULL OR is_held_in_library(d)) AND NOT is_projection_item(d)
       AND ($path IS NOT NULL OR d.stream_id = ANY ($streams))
       AND owner.saga_id = ANY ($saga_ids)
     OFFSET 0

@@ -8,7 +8,7 @@ dead_letter_columns($letter) :=
     $letter.dead_letter_id, $letter.source_table, $letter.source_id, $letter.destination, $letter.perspective_name,
     $letter.failure_reason, $letter.attempts_when_dlq AS attempts, $letter.error_fingerprint::text, $letter.generation,
     $letter.dead_lettered_at, $letter.dead_lettered_by, $letter.recovery_status, $letter.recovery_attempts,
-    $letter.next_recovery_at, $letter.recovered_at, $letter.operator_disposition AS disposition,
+    $letter.next_recovery_at, $letter.last_recovery_at, $letter.recovered_at, $letter.operator_disposition AS disposition,
     status_of($letter) AS status, next_recovery_of($letter) AS next_recovery, is_detached($letter) AS is_detached,
     successor_of($letter) AS replaced_by, overdue_since($letter) AS overdue_since;
 
@@ -37,6 +37,10 @@ dead_letter_payload($letter) :=
 
 -- Whether the message was received, so that it returns to the inbox.
 is_received($letter) := $letter.source_table IN ('wh_inbox', 'broker');
+
+-- Whether it is an import from a broker, whose column describes the delivery, and which has no metadata of the message.
+lacks_metadata($letter) :=
+    CASE WHEN $letter.source_table = 'broker' THEN coalesce($letter.envelope -> 'metadata', '{}') = '{}' ELSE false END;
 
 -- Whether its error shows that an instance has begun to run its receptors (facts §18.10). This is
 -- `RECEPTOR_FAILURE` as two plain searches, because the regular expression would double the time of counting dead letters.
@@ -88,7 +92,7 @@ was_refused_by_stream($letter) :=
     has_reason($letter, 'mixed-stream-refused', 'stream-sealed', 'stream-archived', 'awaiting-restore');
 
 -- Whether its generation names a build, like `is_build`.
-is_from_build($letter) := $letter.generation NOT IN ('whizbang/event-store-copy', 'unknown');
+is_from_build($letter) := $letter.generation NOT IN ('whizbang/event-store-copy', 'whizbang/derived-id-collision', 'unknown');
 
 is_projection_item($letter) := $letter.source_table = 'wh_perspective_events';
 
@@ -109,6 +113,13 @@ schedule_metadata_of($letter) :=
 
 -- One dead letter. The OFFSET makes the planner look it up by its key, even if there are thousands of ids.
 dead_letter_by_id($id) := SELECT * FROM wh_dead_letters AS letter WHERE letter.dead_letter_id = $id OFFSET 0;
+
+-- The defaults of the required columns that exports from older releases lack.
+later_column_defaults() := '{"failure_count": 1, "held_by_operator": false}'::jsonb;
+
+-- The dead letter in a line of an export.
+exported_letter($line) :=
+    SELECT * FROM json_populate_record(jsonb_populate_record(NULL::wh_dead_letters, later_column_defaults()), $line::json);
 
 -- Like dead_letter_by_id, with the columns of `dead_letters_as_sent`.
 sent_letter_by_id($id) := SELECT * FROM dead_letters_as_sent AS letter WHERE letter.dead_letter_id = $id OFFSET 0;

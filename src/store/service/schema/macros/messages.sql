@@ -52,6 +52,9 @@ schedule_metadata($metadata) := CASE WHEN may_be_occurrence($metadata) THEN $met
 -- The sequence number that the sending service gave to the event in an envelope, or null.
 origin_sequence_of($body) := nullif(substring($body ->> 'sseq' FROM '^\d{1,18}$')::bigint, 0);
 
+-- Its version in the sender's stream, or null.
+origin_version_of($body) := nullif(substring($body ->> 'sver' FROM '^\d{1,18}$')::bigint, 0);
+
 -- Whether an envelope's type or a handler's name is one that the service's recovery made up (facts §6.1).
 is_made_up_envelope($type) := $type = 'recovered';
 is_made_up_handler($name) := $name IN ('recovered', 'broker-recovered');

@@ -24,8 +24,16 @@ version_of($event_id) := SELECT stored.version FROM event_rows AS stored WHERE s
 letter_emission_columns($letter) :=
     CASE WHEN is_received($letter) THEN 'wh_inbox' ELSE $letter.source_table END AS queue,
     CASE WHEN NOT is_projection_item($letter) THEN letter_emission_time($letter) END AS emitted_at,
-    CASE WHEN orders_by_version() OR NOT is_projection_item($letter) THEN version_of(event_of($letter)) END AS version,
+    CASE WHEN orders_by_version() OR NOT is_projection_item($letter)
+         THEN coalesce(version_of(event_of($letter)), unstored_version_of($letter)) END AS version,
     event_of($letter) AS ordering_id;
+
+-- A received event that isn't stored yet follows those that are, in the order of its sender's versions.
+unstored_version_of($letter) :=
+    CASE WHEN is_received($letter)
+         THEN (first_unstored_version() + origin_version_of($letter.envelope -> 'event_data') % first_unstored_version())::int END;
+
+first_unstored_version() := 1000000000;
 
 -- Ranks the messages of each stream and queue in the order in which they were emitted. The relation needs the columns
 -- stream_id, queue, emitted_at, version and ordering_id. The rank means nothing unless `has_known_place` is true.
@@ -73,26 +81,31 @@ place_in_delivery($message_id) :=
 -- What `was_sent_after` needs to know about the message of a dead letter.
 letter_sending_columns($letter) :=
     $letter.source_id AS id, lower($letter.envelope #>> '{event_data,sid}') AS sender,
-    origin_sequence_of($letter.envelope -> 'event_data') AS sequence, letter_emission_time($letter) AS sent_at;
+    origin_sequence_of($letter.envelope -> 'event_data') AS sequence,
+    origin_version_of($letter.envelope -> 'event_data') AS sent_version, letter_emission_time($letter) AS sent_at;
 
 -- The same for an inbox row and for a stored event. Without a hop, they were sent no later than they were stored. A
 -- requeued import from a broker has its hops only in its body.
 inbox_sending_columns($row) :=
     $row.message_id AS id, $row.source_service_id::text AS sender, nullif($row.source_commit_sequence, 0) AS sequence,
+    origin_version_of($row.event_data) AS sent_version,
     coalesce(hop_time_of($row.metadata), try_time($row.event_data #>> '{h,0,ts}'), $row.received_at) AS sent_at;
 
 event_sending_columns($event) :=
     $event.event_id AS id, $event.origin_service_id::text AS sender, nullif($event.origin_commit_sequence, 0) AS sequence,
+    $event.origin_stream_version AS sent_version,
     coalesce(
         (SELECT hop_time_of(whole.metadata) FROM events AS whole WHERE whole.event_id = $event.event_id),
         $event.created_at
     ) AS sent_at;
 
--- Whether one message was sent after another, or null if that is unknown. The sequence of a common sender outranks
--- the clocks.
+-- Whether one message was sent after another, or null if that is unknown. The version and the sequence of a common
+-- sender outrank the clocks, as in `Origin::follows`.
 was_sent_after($message, $other) :=
     coalesce(
-        CASE WHEN $message.sender = $other.sender THEN nullif($message.sequence - $other.sequence, 0) > 0 END,
+        CASE WHEN $message.sender = $other.sender THEN
+            coalesce(nullif($message.sent_version - $other.sent_version, 0), nullif($message.sequence - $other.sequence, 0)) > 0
+        END,
         ($message.sent_at, $message.id) > ($other.sent_at, $other.id)
     );
 

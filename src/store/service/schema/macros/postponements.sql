@@ -19,7 +19,7 @@ note_author($actor) := replace($actor, ': ', ':');
 note_start() := '\d{4}-[0-9T:-]+Z (?:[^:\n]|:[^ ])*: ';
 
 -- The actions that hold a dead letter, as a regular expression. An import holds it too, but yields to any of these.
-hold_actions() := '(?:hold: |promote: |compensate: |reconcile: |reserved for operation )';
+hold_actions() := '(?:hold: |promote: |overtaken: |compensate: |reconcile: |reserved for operation )';
 
 -- The last line that matches a regular expression.
 last_note_of($letter, $pattern) :=
@@ -33,14 +33,31 @@ last_note_of($letter, $pattern) :=
 notes_without_remarks($letter) :=
     regexp_replace($letter.operator_notes COLLATE "default", '(?n)^' || note_start() || 'note: .*', '', 'g');
 
--- Whether the last line that holds it is that of a promotion. Counts evaluate this for every hold, and a subquery would
--- keep them from running in parallel.
-is_promoted($letter) :=
-    CASE WHEN strpos($letter.operator_notes COLLATE "C", ': promote: ') > 0
+-- Whether the last line that holds it has this action. Counts evaluate this for every hold, and a subquery would keep
+-- them from running in parallel.
+is_last_held_by($letter, $action) :=
+    CASE WHEN strpos($letter.operator_notes COLLATE "C", ': ' || $action) > 0
          THEN $letter.operator_notes COLLATE "default"
-              ~ ('(?:^|\n)' || note_start() || 'promote: (?!.*\n' || note_start() || hold_actions() || ')')
+              ~ ('(?:^|\n)' || note_start() || $action || '(?!.*\n' || note_start() || hold_actions() || ')')
          ELSE false
     END;
+
+is_promoted($letter) := is_last_held_by($letter, 'promote: ');
+
+-- Whether it is held only because the service would send it after newer messages. That is nobody's stop.
+is_overtaken($letter) := is_last_held_by($letter, 'overtaken: ');
+
+-- Whether a person has held it through the library, which sets no disposition and writes no note.
+is_held_in_library($letter) :=
+    if_marks_holds($letter.held_by_operator AND has_recovery_status($letter, 'held') AND NOT has_operator_decision($letter), false);
+
+-- Whether we held it before the service's upgrade, so that the restore of its stream's archive would end the hold.
+lacks_hold_mark($letter) :=
+    if_marks_holds(
+        is_held_indefinitely($letter) AND NOT $letter.held_by_operator AND has_reason($letter, 'awaiting-restore')
+            AND strpos($letter.operator_notes COLLATE "C", ': hold: ') > 0,
+        false
+    ) IS TRUE;
 
 -- The actions that decide when the service retries a dead letter, as a regular expression.
 retry_actions() := '(?:hold|unhold|retry-by-service|sweep|release-cohort): ';
@@ -56,7 +73,7 @@ standing_hold_note($letter) :=
 
 last_line_of($letter) := split_part($letter.operator_notes COLLATE "default", E'\n', -1);
 
--- Whether an operator holds it until the next deploy, and the service hasn't tried it since. The service's own hold differs
+-- Whether an operator has held it until the next deploy with whizbang 0.11.0 or earlier, and the service hasn't tried it since. The service's own hold differs
 -- only in the notes. Like is_promoted, this has no subquery.
 is_held_until_deploy($letter) :=
     CASE WHEN has_recovery_status($letter, 'held') AND has_disposition($letter, 'none')
@@ -69,7 +86,8 @@ is_held_until_deploy($letter) :=
 letter_postponement_of($letter) :=
     SELECT postponed.kind,
            -- Each of our lines replaces operator_actor.
-           CASE WHEN $letter.operator_notes COLLATE "default" ~ ('(?n)^' || note_start())
+           CASE WHEN is_held_in_library($letter) THEN NULL
+                WHEN $letter.operator_notes COLLATE "default" ~ ('(?n)^' || note_start())
                 THEN substr(split_part(note.line, ': ', 1), 22)
                 ELSE $letter.operator_actor::text
            END COLLATE "default" AS actor,
@@ -80,10 +98,10 @@ letter_postponement_of($letter) :=
     FROM (
         SELECT CASE WHEN has_disposition($letter, 'hold-indefinitely')
             THEN coalesce(last_note_of($letter, note_start() || hold_actions()), last_note_of($letter, note_start() || 'import: '))
-            ELSE last_note_of($letter, note_start() || retry_actions())
+            WHEN NOT is_held_in_library($letter) THEN last_note_of($letter, note_start() || retry_actions())
         END
         WHERE is_open($letter) AND NOT is_replaced($letter)
-          AND ($letter.operator_notes IS NOT NULL OR has_disposition($letter, 'hold-indefinitely'))
+          AND ($letter.operator_notes IS NOT NULL OR has_disposition($letter, 'hold-indefinitely') OR is_held_in_library($letter))
         OFFSET 0
     ) AS note (line)
     CROSS JOIN LATERAL (SELECT split_part(note.line, ': ', 2)) AS decision (action)
@@ -94,8 +112,9 @@ letter_postponement_of($letter) :=
                 WHEN decision.action IN ('compensate', 'reconcile') THEN 'compensated'
                 WHEN decision.action LIKE 'reserved for operation %' THEN 'reserved'
                 WHEN decision.action = 'import' THEN 'imported'
-                ELSE 'held'
+                WHEN decision.action IS DISTINCT FROM 'overtaken' THEN 'held'
             END
+            WHEN is_held_in_library($letter) THEN 'held'
             WHEN is_held_until_deploy($letter) THEN 'held-until-deploy'
             -- The service has tried it since, so it is the service that makes it wait.
             WHEN to_char($letter.last_recovery_at AT TIME ZONE 'UTC', note_time_format()) COLLATE "C" > left(note.line, 20)

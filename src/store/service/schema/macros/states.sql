@@ -26,8 +26,8 @@ status_of($letter) :=
         WHEN is_recovered($letter) OR is_replaced($letter) OR is_back_in_queue($letter) OR is_detached($letter) THEN 'requeued'
         WHEN is_given_up($letter) THEN 'given-up'
         WHEN has_disposition($letter, 'hold-indefinitely') THEN
-            CASE WHEN is_promoted($letter) THEN 'promoted' ELSE 'on-hold' END
-        WHEN is_held_until_deploy($letter) THEN 'on-hold'
+            CASE WHEN is_promoted($letter) THEN 'promoted' WHEN is_overtaken($letter) THEN 'needs-decision' ELSE 'on-hold' END
+        WHEN is_held_until_deploy($letter) OR is_held_in_library($letter) THEN 'on-hold'
         ELSE 'needs-decision'
     END;
 

@@ -15,6 +15,7 @@
             ELSE d.retried_on_generations
         END,
         'operator_disposition', $disposition::int,
+        'held_by_operator', $disposition = disposition_code('hold-indefinitely'),
         'operator_actor', $actor::text,
         'operator_notes', concat_ws(E'\n', append_note(d, $actor, $note::text), $restored_lines::jsonb ->> d.dead_letter_id::text)
     ) AS image

@@ -5,10 +5,10 @@ WITH given AS (
         WHEN $hold AND is_unsettled(r)
         THEN jsonb_build_object(
             'recovery_status', status_code('held'), 'operator_disposition', disposition_code('hold-indefinitely'),
-            'next_recovery_at', NULL, 'operator_actor', $actor::text,
+            'held_by_operator', true, 'next_recovery_at', NULL, 'operator_actor', $actor::text,
             'operator_notes', append_note(r, $actor, $note::text))
         ELSE '{}'
     END AS image
     FROM unnest($lines::text[]) AS l (line)
-    CROSS JOIN LATERAL json_populate_record(NULL::wh_dead_letters, l.line::json) AS r
+    CROSS JOIN LATERAL exported_letter(l.line) AS r
 )

@@ -1,6 +1,6 @@
 -- The images that dead letters would have after a replay that leaves them to the service (facts §3.4).
 SELECT d.dead_letter_id AS id,
-       (to_jsonb(d) - 'envelope' - 'metadata') || CASE
+       (to_jsonb(d) - 'envelope' - 'metadata') || if_marks_holds('{"held_by_operator": false}'::jsonb, '{}'::jsonb) || CASE
            WHEN item.is_handed_over THEN jsonb_build_object(
                'recovery_status', status_code('pending'), 'recovery_attempts', 0, 'next_recovery_at', now(),
                'operator_disposition', disposition_code('retry-now'), 'stream_id', coalesce(item.stream_id, d.stream_id))

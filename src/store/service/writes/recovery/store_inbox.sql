@@ -1,4 +1,4 @@
--- Puts dead letters back into the inbox as the service would (facts §3.4, §3.5), when no instance is alive to do it.
+-- Puts dead letters back into the inbox as the service would (facts §3.4, §3.5).
 , stored AS MATERIALIZED (
     SELECT s.message_id
     FROM store_inbox_messages((
@@ -8,7 +8,7 @@
             'Metadata', r.metadata, 'Scope', r.known -> 'scope', 'StreamId', r.stream_id,
             'IsEvent', r.known -> 'is_event', 'Priority', r.priority, 'Flags', r.known -> 'flags',
             'SourceServiceId', r.known -> 'source_service_id', 'SourceCommitSequence', r.known -> 'source_commit_sequence',
-            'RecoveredFromDeadLetterId', r.dead_letter_id
+            'SourceStreamVersion', r.known -> 'source_stream_version', 'RecoveredFromDeadLetterId', r.dead_letter_id
         ) ORDER BY r.stream_id, r.placed_at, r.source_id)
         FROM replayed AS r
     ), NULL, NULL, now(), $partition_count) AS s

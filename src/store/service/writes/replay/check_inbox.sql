@@ -9,7 +9,7 @@ FROM (
             OR s.stream_id IS DISTINCT FROM w.stream_id THEN 'stream_id'
         WHEN w.message_type COLLATE "default" <> d.sent_type THEN 'message_type'
         WHEN w.event_data <> d.envelope -> 'event_data' THEN 'event_data'
-        WHEN w.metadata <> nullif(d.envelope -> 'metadata', 'null') THEN 'metadata'
+        WHEN w.metadata <> nullif(d.envelope -> 'metadata', 'null') AND NOT lacks_metadata(d) THEN 'metadata'
         WHEN s.instance_id IS NOT NULL OR s.processed_at IS NOT NULL THEN 'somebody works on it'
         WHEN s.scheduled_for > now() THEN 'scheduled_for'
         WHEN s.attempts <> 0 THEN 'attempts'

@@ -10,7 +10,7 @@ FROM (
     WHERE d.dead_letter_id = ANY ($locked_dead_letters)
       AND d.recovered_at IS NULL AND has_recovery_status(d, 'pending', 'held')
       AND has_disposition(d, 'none', 'retry-now', 'hold-indefinitely')
-      AND NOT is_held_indefinitely(d) AND NOT is_held_until_deploy(d)
+      AND NOT is_held_indefinitely(d) AND NOT is_held_until_deploy(d) AND NOT is_held_in_library(d)
 ) AS d
 WHERE m.operation_id = $operation AND m.ordinal = ANY ($ordinals) AND m.ordinal BETWEEN $first_ordinal AND $last_ordinal
   AND m.id = d.dead_letter_id

@@ -5,7 +5,7 @@ use crate::base::duration::format_largest_unit;
 use crate::base::instant::Instant;
 use crate::base::sentences::capitalize;
 use crate::base::text::counted;
-use crate::domain::dead_letter_status::DeadLetterStatus;
+use crate::domain::dead_letter_status::{DeadLetterStatus, WEAK_HOLD};
 use crate::domain::recovery_policy::AT_NEXT_SCAN;
 use crate::output::format::{Layout, Text, Tone, short_type};
 use crate::reporting::error_cells::short_headline;
@@ -41,7 +41,7 @@ pub(super) fn describe_one(input: &DetailsInput<'_>, listed: &ListedLetter) -> D
                 .describe_overdue_retry(layout.now)
                 .unwrap_or_else(|| format!("The service will retry it {AT_NEXT_SCAN}.")),
         },
-        _ if letter.is_held_until_deploy() => "It is on hold until the next deploy.".to_owned(),
+        _ if letter.has_weak_hold() => WEAK_HOLD.to_owned(),
         _ if letter.replaced_by.is_some() => "A newer dead letter replaced it.".to_owned(),
         DeadLetterStatus::OnHold => "It is on hold.".to_owned(),
         DeadLetterStatus::Promoted => "It was promoted.".to_owned(),

@@ -3,11 +3,13 @@
 //! A verb only declares [which message it lets run](crate::changes::Verb::makes_runnable), and
 //! [which postponements it ends](crate::changes::Verb::ended_postponements). The engine then checks
 //! whose those are, the state of the message's stream, whether it was handled or superseded, whether
-//! it would be lost, and its sagas. Whether it would run twice, out of order or damaged depends on
-//! how it returns, so `verbs/guards/` checks that for each route.
+//! it would be lost, its sagas, and the hazards of its [`Route`].
+
+mod route;
 
 use serde_json::Value;
 
+pub use self::route::Route;
 use crate::changes::{ItemBatch, Verb};
 use crate::domain::change::{ChangeAction, MessageEffect, PlannedItem};
 use crate::domain::objection::{Objection, ObjectionCode, Warning, WarningKind};
@@ -22,7 +24,7 @@ use crate::error::Result;
 use crate::settings::{FileSetting, Settings, Sourced};
 use crate::store::ReadTx;
 use crate::store::operator::closed_sagas::{self, SagaLookup};
-use crate::store::service::dead_letters;
+use crate::store::service::dead_letters::{self, ResolvedLetter};
 use crate::store::service::messages::rerun::fetch_evidence;
 use crate::store::service::work_rows::parks;
 
@@ -33,8 +35,8 @@ pub enum Release {
     Revived,
     /// The same, for a copy with a new id, which no instance has tried.
     Copied,
-    /// The same, but only after a deploy, which outlasts a likely loss.
-    AfterDeploy,
+    /// It takes its place in its stream again, but is parked.
+    Parked,
     /// It was going to run, so only a loss that waiting would have avoided counts.
     Hastened,
     /// It only needs a decision again, although a campaign of the service could release it.
@@ -46,7 +48,7 @@ impl Release {
         match self {
             Self::Revived | Self::Hastened => true,
             Self::Copied => loss != LikelyLoss::Receptors,
-            Self::AfterDeploy | Self::Reopened => false,
+            Self::Parked | Self::Reopened => false,
         }
     }
 }
@@ -54,8 +56,10 @@ impl Release {
 /// A message that will run because of a change, at once or later, without any further change.
 pub struct RunnableMessage<'f> {
     source: MessageSource<'f>,
-    route: RerunRoute,
+    route: Route,
     release: Release,
+    /// Its dead letter, if the verb has read that already.
+    letter: Option<&'f ResolvedLetter>,
     /// The evidence on the message, if the verb has read it already.
     evidence: Option<&'f RerunEvidence>,
     /// False if the verb knows that nothing waits behind it.
@@ -63,11 +67,12 @@ pub struct RunnableMessage<'f> {
 }
 
 impl<'f> RunnableMessage<'f> {
-    pub fn new(source: MessageSource<'f>, route: RerunRoute) -> Self {
+    pub fn new(source: MessageSource<'f>, route: Route) -> Self {
         Self {
             source,
             route,
             release: Release::Revived,
+            letter: None,
             evidence: None,
             may_have_followers: true,
         }
@@ -89,8 +94,17 @@ impl<'f> RunnableMessage<'f> {
     /// Whether it returns to its queue ahead of other messages. The service's recovery appends it.
     fn may_rejoin_ahead(&self) -> bool {
         matches!(self.source, MessageSource::DeadLetter(_))
-            && self.route != RerunRoute::Recovery
+            && self.rerun_route() != RerunRoute::Recovery
+            && self.release != Release::Parked
             && self.may_have_followers
+    }
+
+    #[must_use]
+    pub fn with_letter(self, letter: &'f ResolvedLetter) -> Self {
+        Self {
+            letter: Some(letter),
+            ..self
+        }
     }
 
     #[must_use]
@@ -171,7 +185,7 @@ impl ConfiguredGuards {
 
 /// Plans a batch, and objects to the messages that must not run.
 ///
-/// Without `guards`, only the evidence on the message itself is checked. That is for a repair that
+/// Without `guards`, only its route and the evidence on the message itself are checked. That is for a repair that
 /// releases what it has held, and for a plan that is only made to learn something else.
 pub async fn plan<V: Verb>(
     tx: &mut ReadTx<'_>,
@@ -180,6 +194,8 @@ pub async fn plan<V: Verb>(
     guards: Option<&ConfiguredGuards>,
 ) -> Result<Vec<PlannedItem<V::Facts>>> {
     let mut planned = verb.plan(tx, batch).await?;
+    let had_objections = Vec::from_iter(planned.iter().map(|item| !item.objections.is_empty()));
+    route::check(tx, verb, &mut planned).await?;
     check_evidence(tx, verb, &mut planned, guards.is_some()).await?;
     if let Some(guards) = guards {
         check_stops(tx, verb, &mut planned, &guards.stops).await?;
@@ -195,6 +211,15 @@ pub async fn plan<V: Verb>(
         }
         if let Some(stop) = verb.stops_messages() {
             warn_about_waiting_sagas(tx, &mut planned, stop, guards).await?;
+        }
+    }
+
+    let overrides = verb.overrides();
+    for (item, had_objections) in planned.iter_mut().zip(had_objections) {
+        // These forbid the change even if the message doesn't run.
+        let is_final = |it: &Objection| it.stop.is_some() || it.code == ObjectionCode::StreamPurged;
+        if !had_objections && !item.is_ready(&overrides) && !item.objections.iter().any(is_final) {
+            verb.keep_from_running(item);
         }
     }
     Ok(planned)
@@ -297,20 +322,26 @@ async fn check_evidence<V: Verb>(
             };
             let objections = match message.release {
                 Release::Hastened => Vec::new(),
-                Release::Reopened => {
+                Release::Parked | Release::Reopened => {
                     Vec::from_iter(evidence.stream.purge.map(rerun::purged_objection))
                 }
-                _ => rerun::objections(evidence, message.route),
+                Release::Copied => rerun::objections(evidence, message.rerun_route()),
+                Release::Revived => {
+                    let route = message.rerun_route();
+                    let mut objections = rerun::objections(evidence, route);
+                    objections.extend(rerun::object_to_id(evidence, route));
+                    objections
+                }
             };
             let loss = evidence
                 .likely_loss
                 .filter(|loss| checks_losses && message.release.risks(*loss));
-            let is_accepted = verb.overrides().contains(&rerun::ALLOW_LOSSY);
+            let is_accepted = loss.is_some_and(|it| verb.overrides().contains(&it.flag()));
             let loss = loss.map(|loss| {
                 if is_accepted {
                     loss.accepted_objection()
                 } else {
-                    loss.objection(message.source, verb.action())
+                    loss.objection(message.source)
                 }
             });
 
@@ -426,7 +457,7 @@ fn identify_saga_message<'i, V: Verb>(
     item: &'i PlannedItem<V::Facts>,
 ) -> Option<MessageIdentity<'i>> {
     let message = verb.makes_runnable(item)?;
-    if message.release == Release::Hastened {
+    if matches!(message.release, Release::Hastened | Release::Parked) {
         return None;
     }
     identify_message(item, message.source)
