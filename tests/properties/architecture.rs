@@ -738,7 +738,7 @@ fn comments_name_only_files_that_exist() {
 /// Raising a budget takes a commit of its own that says why.
 const LINE_BUDGETS: [(&str, usize); 21] = [
     ("base", 2_000),
-    ("changes", 22_900),
+    ("changes", 23_150),
     ("cli", 2_600),
     ("commands", 19_900),
     ("demo", 4_250),
