@@ -23,6 +23,7 @@ pub use self::engine::one_step::{OneStepChange, PromptPolicy};
 pub use self::engine::outcome::{HANDED_OVER, done, moved, not_done};
 pub use self::engine::run;
 pub use self::engine::selected::SelectedItems;
+use self::engine::sequel::{NoSequel, Sequel};
 use self::engine::{any_verb, bulk, items};
 pub use self::report::closing::print_follow_up;
 use crate::base::instant::Instant;
@@ -113,6 +114,11 @@ pub trait Verb {
     /// The default number of items in one transaction.
     fn default_chunk_size(&self, _capabilities: &Capabilities) -> u32 {
         bulk::DEFAULT_CHUNK_SIZE
+    }
+
+    /// What the verb goes on to do once it has changed items of this operation.
+    fn sequel(&self, _context: &Context<'_>, _spec: &OperationSpec) -> Box<dyn Sequel> {
+        Box::new(NoSequel)
     }
 
     /// Whether two connections may share this verb to work on one operation concurrently.

@@ -10,7 +10,7 @@ use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb, WavesFlag, warn_about_left_behind};
 use crate::changes::{self, Verb};
 use crate::commands::operation::watch::OperationWatchArgs;
-use crate::commands::operation::waves::note_all_left;
+use crate::commands::operation::waves::{note_all_left, send_abandoned};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::runbook::worst_exit_status;
 use crate::domain::status_filter::StatusFilter;
@@ -76,11 +76,20 @@ impl ReplayArgs {
         if replay.may_leave_letters_behind() {
             warn_about_left_behind(context, &conclusion).await;
         }
-        // Whoever repeats a replay that was killed finds nothing to do.
-        if conclusion.operation_id.is_none() && conclusion.status == ExitStatus::Ok {
+
+        // Whoever repeats a replay that was killed finds little or nothing to do.
+        let is_preview = self.change.dry_run || bulk.plan_only;
+        let is_idle = conclusion.operation_id.is_none() && conclusion.status == ExitStatus::Ok;
+        let may_be_repeated = is_idle
+            || conclusion.status == ExitStatus::Conflict
+            || conclusion.status == ExitStatus::Ok && replay.has_sent_waves();
+        if may_be_repeated && !is_preview && !context.is_requester() {
+            conclusion = send_abandoned(context, &items, &self.change, conclusion).await?;
+        }
+        if is_idle {
             note_all_left(context).await;
         }
-        if (self.change.dry_run || bulk.plan_only) && !replay.take_overtaken().is_empty() {
+        if is_preview && !replay.take_overtaken().is_empty() {
             context.console.note(
                 "The real run also keeps the service from retrying the skipped dead letters that \
                  newer messages have overtaken.",

@@ -35,6 +35,8 @@ pub enum NoOp {
     Parked,
     NotParked,
     NotLeased,
+    /// A replay releases it when its wave has come.
+    InWave,
     /// Nothing is known to be wrong with it, because no instance has attempted it.
     NotAttempted,
 }
@@ -94,6 +96,7 @@ impl NoOp {
             Self::NotHeld => "not held",
             Self::Parked => "already parked",
             Self::NotParked => "not parked",
+            Self::InWave => "waiting for a later wave of a replay",
             Self::NotLeased => "not leased",
             Self::NotAttempted => "not attempted yet",
         }

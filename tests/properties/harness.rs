@@ -69,7 +69,7 @@ async fn the_living_service_runs_a_stream_by_message_id_or_by_position(db: TestD
         service.ran.clear();
         service.work().await;
 
-        let expected = if db.era() == Era::StandAlone {
+        let expected = if db.era() >= Era::StandAlone {
             inserted
         } else {
             ids

@@ -1,5 +1,6 @@
 //! Replays random streams with random ids beside the test service, which sends what it claims by id.
-//! Meanwhile new messages arrive, publishes fail, and the replay is killed and resumed.
+//! Meanwhile new messages arrive, publishes fail, a colleague retries or parks messages, and the
+//! replay is cancelled, or killed with or without a resume.
 //!
 //! Every message is sent once, and the dead letters of a stream in their order. New messages follow
 //! them, unless the waves of their stream have ended.
@@ -14,19 +15,25 @@ use uuid::Uuid;
 use crate::support::change::change;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
+use crate::support::housekeeping::advance_clock;
 use crate::support::living_service::LivingService;
 use crate::support::message::{Message, MessageKind};
 use crate::support::seeds::{generate, seeds};
 use crate::support::worker::Worker;
 use crate::{EXIT_CONFLICT, EXIT_OK, EXIT_PARTIAL};
 
-const RUNS: u64 = 4;
+const RUNS: u64 = 6;
 const STREAMS: usize = 6;
 const MAX_LENGTH: usize = 6;
 const STEPS: usize = 12;
 const REPLAY: &str = "replay --all --allow-out-of-order --allow-unknown-order --chunk 12";
 const LAST_REPLAY: &str = "SELECT operation_id FROM whizbang_operator.operations WHERE action = 'replay' \
                            ORDER BY started_at DESC LIMIT 1";
+
+const IS_HEALTHY: &str =
+    "SELECT count(*) = 0 FROM wh_outbox WHERE error IS NOT NULL OR scheduled_for = 'infinity'";
+/// In seconds, for streams as short as these.
+const LONGEST_ABANDONED_WAIT: usize = 900;
 
 #[derive(Clone, Copy, Debug)]
 enum Step {
@@ -36,14 +43,24 @@ enum Step {
     /// The next message of this stream fails once.
     Failure(usize),
     KillAndResume,
+    Cancel,
+    Retry,
+    /// Parks a message of this stream that waits in a later wave.
+    Park(usize),
+    /// The service has to send the rest by itself.
+    Kill,
 }
 
 fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
-        4 => Just(Step::Work),
-        3 => (0..STREAMS, any::<u64>()).prop_map(|(stream, id)| Step::Arrival(stream, id)),
-        1 => (0..STREAMS).prop_map(Step::Failure),
-        1 => Just(Step::KillAndResume),
+        8 => Just(Step::Work),
+        6 => (0..STREAMS, any::<u64>()).prop_map(|(stream, id)| Step::Arrival(stream, id)),
+        2 => (0..STREAMS).prop_map(Step::Failure),
+        2 => Just(Step::KillAndResume),
+        1 => Just(Step::Cancel),
+        2 => Just(Step::Retry),
+        2 => (0..STREAMS).prop_map(Step::Park),
+        2 => Just(Step::Kill),
     ]
 }
 
@@ -119,6 +136,21 @@ impl Stream {
         .await
     }
 
+    async fn park_one(&mut self, db: &TestDatabase) {
+        let second_waiting = format!(
+            "SELECT (array_agg(message_id ORDER BY created_at) FILTER (WHERE scheduled_for > now()))[2]
+             FROM wh_outbox WHERE stream_id = '{}' HAVING bool_and(error IS NULL AND scheduled_for IS DISTINCT FROM 'infinity')",
+            self.id
+        );
+        if let Some(id) = db
+            .scalar::<Option<Uuid>>(&format!("SELECT ({second_waiting})"))
+            .await
+        {
+            change(db, &format!("park {id}")).run();
+            self.is_strict = false;
+        }
+    }
+
     fn check(&self, ran: &[Uuid], seed: u64) {
         let places = ran
             .iter()
@@ -166,6 +198,22 @@ async fn replay(
                 let operation: Uuid = db.scalar(LAST_REPLAY).await;
                 running = change(db, &format!("operation resume {operation}")).spawn();
             }
+            Step::Cancel => {
+                let operation: Uuid = db.scalar(LAST_REPLAY).await;
+                let cancel = change(db, &format!("operation cancel {operation}"));
+                service.work_beside(cancel.spawn()).await;
+                relax(streams);
+            }
+            Step::Retry => drop(change(db, "retry --table outbox --all").run()),
+            Step::Park(index) => streams[index].park_one(db).await,
+            Step::Kill if db.scalar(IS_HEALTHY).await => {
+                running.signal(Signal::SIGKILL);
+                running.wait();
+                relax(streams);
+                leave_to_service(db, service).await;
+                return send_the_rest(db, service).await;
+            }
+            Step::Kill => {}
         }
         tokio::time::sleep(Duration::from_millis(30)).await;
     }
@@ -173,11 +221,42 @@ async fn replay(
     let output = service.work_beside(running).await;
     let statuses = [EXIT_OK, EXIT_PARTIAL, EXIT_CONFLICT];
     assert!(statuses.contains(&output.status), "{output:#?}");
+    send_the_rest(db, service).await;
+}
 
-    // The failed messages go after their back-offs, and the same command sends those that have returned.
+/// Lets new messages overtake the dead letters, because the waves of all streams have ended.
+fn relax(streams: &mut [Stream]) {
+    for stream in streams {
+        stream.is_strict = false;
+    }
+}
+
+/// An idle worker looks for work every 20 seconds.
+async fn leave_to_service(db: &TestDatabase, service: &mut LivingService<'_>) {
+    for _ in 0..LONGEST_ABANDONED_WAIT / 20 {
+        service.work().await;
+        if db.scalar("SELECT count(*) = 0 FROM wh_outbox").await {
+            return;
+        }
+        advance_clock(db, "20 seconds").await;
+    }
+    panic!("the abandoned waves have not left");
+}
+
+/// The failed messages go after their back-offs, and the same command sends those that have
+/// returned. A parked message has to wait for those before it, and the rest for it.
+async fn send_the_rest(db: &TestDatabase, service: &mut LivingService<'_>) {
     db.execute("UPDATE wh_outbox SET scheduled_for = now() WHERE error IS NOT NULL")
         .await;
     service.work().await;
-    let output = service.work_beside(change(db, REPLAY).spawn()).await;
-    output.expect_status(EXIT_OK);
+
+    for _ in 0..MAX_LENGTH {
+        let replay = service.work_beside(change(db, REPLAY).spawn()).await;
+        if replay.status == EXIT_OK && db.scalar("SELECT count(*) = 0 FROM wh_outbox").await {
+            return;
+        }
+        change(db, "unpark --all").run();
+        service.work().await;
+    }
+    panic!("some messages can't be sent");
 }

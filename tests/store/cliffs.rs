@@ -312,8 +312,10 @@ async fn a_step_of_the_waves_reads_its_streams_once(db: TestDatabase) {
     let streams = select(&db, "DISTINCT stream_id FROM wh_outbox").await;
     let times = select(&db, "now() FROM wh_outbox GROUP BY stream_id").await;
     let ids = select(&db, &format!("message_id {}", in_hot_stream())).await;
+    let waits = select(&db, &format!("120::float8 {}", in_hot_stream())).await;
 
-    assert_reads_at_most(&db, ROWS, "waves::HOLD", values!["ids" => ids]).await;
+    let values = values!["ids" => ids, "waits" => waits];
+    assert_reads_at_most(&db, ROWS, "waves::HOLD", values).await;
     assert_reads_at_most(&db, LINEAR, "waves::WITH_WAVES_LEFT", values![]).await;
     let values = values!["streams" => streams, "times" => times];
     assert_reads_at_most(&db, LINEAR, "waves::DEAD_LETTERED", values).await;

@@ -152,6 +152,11 @@ impl Proxy {
         self.state().cut();
     }
 
+    /// Accepts connections again after [`Proxy::cut`].
+    pub fn restore(&self) {
+        self.state().is_cut = false;
+    }
+
     /// Closes all connections at the first request after this many round trips.
     pub fn cut_after(&self, round_trips: usize) {
         self.state().cut_after = Some(round_trips);

@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use super::guards::{self, ConfiguredGuards};
 use super::precedence::LapsedObjections;
+use super::sequel::Sequel;
 use super::{interference, items};
 use crate::base::instant::Instant;
 use crate::changes::{ItemBatch, OnLocked, Verb};
@@ -15,9 +16,10 @@ use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::replay::earlier::follower_objection;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
+use crate::session::context::Context;
 use crate::store::operator::bulk::MemberClaim;
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::{AuditedTx, ReadTx};
+use crate::store::{AuditedTx, OperationSpec, ReadTx};
 
 /// The operator's overrides and decisions for a batch of items.
 #[derive(Clone, Copy, Debug)]
@@ -77,6 +79,7 @@ pub trait AnyVerb {
     fn default_chunk_size(&self, capabilities: &Capabilities) -> u32;
     fn supports_concurrency(&self) -> bool;
     fn take_overtaken(&self) -> Vec<Uuid>;
+    fn sequel(&self, context: &Context<'_>, spec: &OperationSpec) -> Box<dyn Sequel>;
 
     /// Plans a batch without taking locks.
     fn preview<'a>(
@@ -121,6 +124,10 @@ impl<V: Verb> AnyVerb for V {
 
     fn take_overtaken(&self) -> Vec<Uuid> {
         Verb::take_overtaken(self)
+    }
+
+    fn sequel(&self, context: &Context<'_>, spec: &OperationSpec) -> Box<dyn Sequel> {
+        Verb::sequel(self, context, spec)
     }
 
     fn preview<'a>(

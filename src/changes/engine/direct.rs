@@ -3,7 +3,6 @@
 use super::ChangeRun;
 use super::agreement::Consent;
 use super::plan::PlanDraft;
-use super::waves::Waves;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
 use crate::changes::engine::locks::OnLocked;
 use crate::changes::engine::preview::PreviewDetail;
@@ -17,8 +16,7 @@ use crate::store::{AuditedTx, CommitMode, OperationResult, TxDecision, TxResult}
 
 /// The result of trying to apply a change in one transaction.
 pub(super) enum DirectResult {
-    /// The change is made, except that later waves may be waiting.
-    Applied(OperationResult, Box<Waves>),
+    Applied(OperationResult),
     /// The matches were stored as a plan instead, so that they need not be selected again.
     TooLarge(SavedPlan),
     /// Other sessions have locked some of the rows.
@@ -63,16 +61,9 @@ impl ChangeRun<'_> {
         approval_mode: ApprovalMode,
     ) -> Result<DirectResult> {
         let progress = self.start_progress(context);
-        let waves = Waves::new(context, &self.spec, &self.verb.parameters());
-        let mut in_waves = Vec::new();
         let work = async |tx: &mut AuditedTx<'_>| {
-            let decision = self
-                .change_or_plan(tx, consent, approval_mode, &progress)
-                .await?;
-            if let TxDecision::Done(_, outcomes) = &decision {
-                in_waves = waves.feed.announce(outcomes);
-            }
-            Ok(decision)
+            self.change_or_plan(tx, consent, approval_mode, &progress)
+                .await
         };
         let result = context
             .store
@@ -80,10 +71,7 @@ impl ChangeRun<'_> {
             .await?;
 
         Ok(match result {
-            TxResult::Done(result) => {
-                waves.feed.add_committed(in_waves);
-                DirectResult::Applied(result, Box::new(waves))
-            }
+            TxResult::Done(result) => DirectResult::Applied(result),
             TxResult::Planned(plan, _) => DirectResult::TooLarge(plan),
             TxResult::RolledBack(_) => DirectResult::RowsLocked,
             TxResult::NeedsApprover(_) => {

@@ -64,7 +64,7 @@ async fn settle_in_table(
 
 /// Sets the followers in these streams aside, or brings them back. `postponed` are the rows that this
 /// transaction has stopped.
-pub(super) async fn move_followers(
+pub(in crate::changes) async fn move_followers(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     streams: &[Uuid],

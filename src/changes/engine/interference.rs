@@ -11,6 +11,7 @@ use uuid::Uuid;
 
 use super::any_verb::{AnyVerb, BatchPreview, BatchTerms, PreviewState};
 use super::locks::OnLocked;
+use super::sequel::Sequel;
 use super::stored_plan::StoredPlan;
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::consent::AuditPosition;
@@ -18,6 +19,7 @@ use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::session::context::Context;
+use crate::store::OperationSpec;
 use crate::store::operator::bulk::MemberClaim;
 use crate::store::operator::later_changes;
 use crate::store::service::schema::capabilities::Capabilities;
@@ -115,6 +117,10 @@ impl AnyVerb for GuardedVerb<'_> {
 
     fn take_overtaken(&self) -> Vec<Uuid> {
         self.verb.take_overtaken()
+    }
+
+    fn sequel(&self, context: &Context<'_>, spec: &OperationSpec) -> Box<dyn Sequel> {
+        self.verb.sequel(context, spec)
     }
 
     fn supports_concurrency(&self) -> bool {

@@ -26,7 +26,7 @@ pub mod declined;
 mod direct;
 mod dry_run;
 pub(super) mod exclusions;
-mod followers;
+pub(super) mod followers;
 mod foreseen_skips;
 pub mod guards;
 pub mod interference;
@@ -43,11 +43,11 @@ mod read_preview;
 mod refusal;
 mod requested;
 pub mod selected;
+pub mod sequel;
 pub mod side_effects;
 pub mod stored_plan;
 mod survey;
 mod trial;
-pub mod waves;
 
 use std::borrow::Cow;
 use std::cell::Cell;
@@ -376,17 +376,18 @@ impl<'a> ChangeRun<'a> {
             return self.apply_as_plan(context, consent).await;
         }
 
+        let mut sequel = self.verb.sequel(context, &self.spec);
         match self.apply_directly(context, consent).await? {
-            DirectResult::Applied(mut result, waves) => {
-                let waves = waves.finish(context).await?;
-                waves.correct(&mut result.outcomes);
+            DirectResult::Applied(mut result) => {
+                let taken_back = sequel.finish(context).await?;
+                taken_back.correct(&mut result.outcomes);
                 let omitted = OmittedItems {
                     refused_count: 0,
                     vanished_count: self.count_vanished(consent, result.tally().matched()),
                 };
                 let conclusion = self.report(context, &result, consent)?;
                 let conclusion = omitted.report(context.console, self.action(), conclusion);
-                Ok(waves.conclude(context, conclusion))
+                Ok(taken_back.conclude(context, conclusion))
             }
             DirectResult::TooLarge(plan) => self.apply_plan(context, &plan, consent).await,
             DirectResult::NeedsApprover if !self.action().can_be_planned() => {

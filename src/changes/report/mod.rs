@@ -13,6 +13,7 @@ pub mod recorded_items;
 pub mod remarks;
 mod result_screen;
 pub mod summary;
+pub mod taken_back;
 pub mod totals;
 pub mod wording;
 

@@ -12,9 +12,9 @@ use super::closing::{Subtotals, format_totals};
 use super::groups::{RunResults, close_run};
 use super::items::{item_summary, to_item_rows};
 use super::remarks::RunRemarks;
+use super::taken_back::TakenBack;
 use super::{CHANGE, ReportStage};
 use crate::changes::engine::outcome::mark_handed_over_as_pending;
-use crate::changes::engine::waves::WavesResult;
 use crate::domain::change::{ChangeAction, ItemOutcome, ItemTally};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::objection::Warning;
@@ -32,7 +32,7 @@ pub(in crate::changes) struct RecordedItemReport<'a> {
     pub overrides: &'a [&'static str],
     /// The ids that were left out of the operation.
     pub unrecorded: Vec<ItemOutcome>,
-    pub waves: &'a WavesResult,
+    pub taken_back: &'a TakenBack,
 }
 
 impl RecordedItemReport<'_> {
@@ -93,7 +93,7 @@ impl RecordedItemReport<'_> {
                     .cloned()
                     .unwrap_or_default();
             }
-            self.waves.correct(&mut outcomes);
+            self.taken_back.correct(&mut outcomes);
             write(outcomes)?;
         }
         write(self.unrecorded)?;

@@ -197,7 +197,6 @@ fn recorded_reason_entry(group: &ResultGroup) -> Option<Entry> {
 
     Some(match ObjectionCode::from_recorded(group.code.as_deref()) {
         _ if group.count == 1 => entry(message),
-        Some(ObjectionCode::Returned) if group.is_shared => entry(message),
         Some(code) => entry(&with_flag(code.about_many(), find_suggested_flag(message)))
             .details(code.needs_details().then_some(message)),
         None if group.is_shared => entry(message),

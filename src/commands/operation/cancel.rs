@@ -77,7 +77,7 @@ impl OperationCancelArgs {
                         };
                         if ends_waves {
                             let result = waves::cancel(context, spec).await?;
-                            if result.returned_count() > 0 {
+                            if !result.letters.is_empty() {
                                 let reported =
                                     waves::report(context, self.id, tally, &result).await;
                                 return reported.map(|_| ExitStatus::Ok.into());

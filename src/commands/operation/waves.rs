@@ -1,19 +1,29 @@
 //! Reports, resumes or cancels the waves of a replay, which can outlast its operation.
 
+use std::collections::BTreeSet;
+use std::time::Duration;
+
 use uuid::Uuid;
 
+use super::show::{fetch_operation, inherit_reason};
 use crate::base::text::counted;
-use crate::changes::engine::waves::{Waves, WavesResult, find_waiting};
+use crate::changes::engine::sequel::Sequel;
 use crate::changes::report::report_with_returned;
-use crate::changes::{OneStepChange, PromptPolicy};
+use crate::changes::report::taken_back::TakenBack;
+use crate::changes::verbs::replay::waves::{Waves, find_waiting};
+use crate::changes::{
+    OneStepChange, PromptPolicy, SelectedItems, new_operation_spec, resolve_reason,
+};
 use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::conclusion::Conclusion;
+use crate::domain::replay::late_types::LateTypes;
+use crate::domain::replay::waves::LOCK_GRACE;
 use crate::error::Result;
 use crate::flags::reason::ChangeArgs;
 use crate::reporting::outcome_links::resume_step;
 use crate::session::context::Context;
-use crate::store::operator::bulk::OperationProgress;
-use crate::store::operator::waves::{count_returned, find_replays};
+use crate::store::operator::bulk::{MemberSelection, OperationProgress};
+use crate::store::operator::waves::{count_returned, find_replays, list_abandoned};
 use crate::store::{OperationSpec, ReadTx};
 
 /// Whether the operation has ended, but some of its messages still wait for their waves.
@@ -70,7 +80,88 @@ pub async fn note_all_left(context: &mut Context<'_>) {
     }
 }
 
-/// Sends the remaining waves. There is no prompt, because they would soon go anyway, out of order.
+/// Sends the waves that an earlier run of the same replay has abandoned. This has no report, because
+/// it follows that of the repeated replay.
+pub async fn send_abandoned(
+    context: &mut Context<'_>,
+    selected: &SelectedItems,
+    flags: &ChangeArgs,
+    mut conclusion: Conclusion,
+) -> Result<Conclusion> {
+    for id in find_abandoned(context, Duration::ZERO).await? {
+        let operation = fetch_operation(context, id).await?;
+        if !has_selected(context, id, &operation, selected).await? {
+            continue;
+        }
+        // A replay that has only just begun doesn't show yet that it is running.
+        if !find_abandoned(context, LOCK_GRACE).await?.contains(&id) {
+            tokio::time::sleep(LOCK_GRACE).await;
+            if !find_abandoned(context, Duration::ZERO).await?.contains(&id) {
+                continue;
+            }
+        }
+
+        let mut flags = flags.clone();
+        inherit_reason(context, &mut flags, &operation);
+        let reason = resolve_reason(context, &flags)?;
+        let spec = OperationSpec {
+            operation_id: id,
+            parameters: operation.parameters,
+            ..new_operation_spec(context, ChangeAction::Replay, &reason)?
+        };
+
+        context.console.note(&format!(
+            "Taking over the waves of replay {id}, which has stopped."
+        ));
+        let taken_back = take_over(context, &spec).await?.finish(context).await?;
+        match taken_back.letters.values().next() {
+            Some(why) => {
+                let letters = counted(taken_back.letters.len(), "message", "messages");
+                context
+                    .console
+                    .warn(&format!("that replay hasn't sent {letters}. {why}"));
+            }
+            None => context.console.note("Its last waves are now due."),
+        }
+        conclusion = taken_back.conclude(context, conclusion);
+    }
+    Ok(conclusion)
+}
+
+async fn find_abandoned(context: &mut Context<'_>, grace: Duration) -> Result<Vec<Uuid>> {
+    let read = async |tx: &mut ReadTx<'_>| list_abandoned(tx, grace).await;
+    let abandoned = context.store.read(read).await?;
+    Ok(abandoned.iter().map(|it| it.operation_id).collect())
+}
+
+/// Whether a replay had the same filter, or has one of the same ids in its waves.
+async fn has_selected(
+    context: &mut Context<'_>,
+    id: Uuid,
+    operation: &OperationProgress,
+    selected: &SelectedItems,
+) -> Result<bool> {
+    let MemberSelection::Ids(ids) = &selected.members else {
+        return Ok(operation.selection.get("filter") == selected.selection.get("filter"));
+    };
+    let ids = BTreeSet::from_iter(ids);
+    let waiting = find_waiting(context, id).await?;
+    Ok(waiting
+        .iter()
+        .any(|it| ids.contains(&it.dead_letter_id) || ids.contains(&it.message_id)))
+}
+
+async fn take_over(context: &mut Context<'_>, replay: &OperationSpec) -> Result<Waves> {
+    let mut waves = Waves::new(
+        context,
+        replay,
+        LateTypes::from_recorded(&replay.parameters),
+    );
+    waves.take_over(context).await?;
+    Ok(waves)
+}
+
+/// Sends the remaining waves. There is no prompt, because they would go anyway.
 pub(super) async fn resume(
     context: &mut Context<'_>,
     id: Uuid,
@@ -79,19 +170,19 @@ pub(super) async fn resume(
 ) -> Result<Conclusion> {
     let change = OneStepChange::for_operation(context, id, operation, flags)?;
     let send = async |context: &mut Context<'_>, spec: &OperationSpec| {
-        let mut waves = Waves::new(context, spec, &spec.parameters);
-        waves.take_over(context).await?;
-        let result = waves.finish(context).await?;
+        let result = take_over(context, spec).await?.finish(context).await?;
         report(context, id, operation.tally(), &result).await
     };
     change.prompt(PromptPolicy::Never).run(context, send).await
 }
 
 /// Returns the messages that still wait for their waves to the dead letters.
-pub(super) async fn cancel(context: &mut Context<'_>, spec: &OperationSpec) -> Result<WavesResult> {
-    let mut waves = Waves::new(context, spec, &spec.parameters);
-    waves.take_over(context).await?;
-    waves.cancel();
+pub(super) async fn cancel(context: &mut Context<'_>, spec: &OperationSpec) -> Result<TakenBack> {
+    if spec.action != ChangeAction::Replay {
+        return Ok(TakenBack::default());
+    }
+    let mut waves = take_over(context, spec).await?;
+    waves.cancel(context).await?;
     waves.finish(context).await
 }
 
@@ -99,7 +190,7 @@ pub(super) async fn report(
     context: &mut Context<'_>,
     id: Uuid,
     tally: ItemTally,
-    waves: &WavesResult,
+    waves: &TakenBack,
 ) -> Result<Conclusion> {
     let conclusion = report_with_returned(context, id, tally, &waves.to_outcomes()).await?;
     Ok(waves.conclude(context, conclusion))

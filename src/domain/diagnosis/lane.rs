@@ -309,7 +309,8 @@ fn retain_blockers(
 ) {
     later_rows.retain(|(facts, cause)| {
         let row = &facts.row;
-        let returns_with_head = row.has_aside_mark() && row.scheduled_for <= head.scheduled_for;
+        let returns_with_head = row.has_aside_mark() && row.scheduled_for <= head.scheduled_for
+            || row.is_in_wave() && head.is_in_wave();
         blocks_followers(facts, cause, circumstances) && !returns_with_head
     });
 }

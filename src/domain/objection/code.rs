@@ -188,7 +188,7 @@ pub enum ObjectionCode {
     Resolved,
     #[strum(message = "Their streams could not be restored from the archive.")]
     RestoreFailed,
-    #[strum(message = "They are dead letters again, because their waves have ended.")]
+    #[strum(message = "They were requeued, but not sent.")]
     Returned,
     #[strum(message = "Their sagas have ended or were compensated.")]
     SagaClosed,
@@ -265,6 +265,7 @@ impl ObjectionCode {
                 | Self::GrantMissing
                 | Self::Malformed
                 | Self::NotMoved
+                | Self::Returned
                 | Self::Postponed
                 | Self::PublishesRejected
                 | Self::SagaUnknown

@@ -1,8 +1,8 @@
 //! Sends an outbox stream in order although the service sorts what it claims by id (facts §19.2).
 //!
 //! A *wave* is a run of messages whose ids ascend. Only one wave of a stream is due at a time. The
-//! later ones are [set aside](crate::domain::claim_window) for [`WAVE_WAIT`], so that they take no
-//! place in the claim's window, and go by themselves if nobody renews that.
+//! later ones are [set aside](crate::domain::claim_window), so that they take no place in the claim's
+//! window. Each has [its own time](schedule), so that they go in order if the replay is killed.
 //!
 //! Their mark is a `lease_expiry` that is [`MARK_OFFSET`] before their schedule. So it is void as
 //! soon as anyone gives the row another time, even with SQL.
@@ -14,11 +14,24 @@ use uuid::Uuid;
 /// The flag that sends everything at once.
 pub const NO_WAVES: &str = "--no-waves";
 
-/// How far ahead a later wave is scheduled.
-pub const WAVE_WAIT: Duration = Duration::from_secs(120);
+/// How far ahead the next wave is scheduled.
+const WAVE_WAIT: Duration = Duration::from_secs(120);
+/// The time between two waves. An idle worker can take 20 seconds to notice one.
+const WAVE_GAP: Duration = Duration::from_secs(25);
+/// The gaps of a stream shrink to fit into this, because its new messages wait that long.
+const MAX_SPAN: Duration = Duration::from_secs(3600);
+/// Waves are released ahead of their times. The others are moved up once that has saved this much.
+const MAX_SLACK: Duration = Duration::from_secs(600);
+/// How far ahead the last wave can be.
+pub const LONGEST_WAIT: Duration = WAVE_WAIT.saturating_add(MAX_SPAN).saturating_add(MAX_SLACK);
 /// The number is arbitrary, but the lease must have expired.
 pub const MARK_OFFSET: Duration = Duration::from_secs(1_000_000_000);
-/// How long to wait for any message to leave. An idle worker can take 20 seconds to notice one.
+/// How often a process makes sure of the lock which shows that it sends the waves. That takes another
+/// connection, which shorter waves do without.
+pub const LOCK_INTERVAL: Duration = Duration::from_secs(5);
+/// Waves without that lock count as abandoned after this.
+pub const LOCK_GRACE: Duration = LOCK_INTERVAL.saturating_mul(2);
+/// How long to wait for any message to leave.
 pub const STALL_LIMIT: Duration = Duration::from_secs(30);
 /// How long messages that the replay didn't requeue may wait behind its waves.
 pub const FOLLOWER_LIMIT: Duration = Duration::from_secs(300);
@@ -50,8 +63,8 @@ pub struct LineEntry {
     pub may_be_late: bool,
     /// Whether the replay that sends the waves has requeued it.
     pub is_replayed: bool,
-    /// Whether it has used up half of its [`WAVE_WAIT`].
-    pub needs_renewal: bool,
+    /// How long it has yet to wait, if it is in a later wave.
+    pub due_in: Duration,
 }
 
 impl LineEntry {
@@ -72,8 +85,9 @@ pub enum WaveEnd {
     DeadLettered,
     /// An earlier message is postponed.
     Blocked,
-    /// Someone else has changed one of its messages, or ended the operation.
+    /// Someone else has made one of its messages run, or undone the replay.
     Changed,
+    Cancelled,
     FollowersWaited,
     Stalled,
     /// The command was interrupted, or has timed out.
@@ -90,6 +104,7 @@ impl WaveEnd {
             Self::DeadLettered => "another message of the stream has become a dead letter",
             Self::Blocked => "an earlier message of the stream is postponed",
             Self::Changed => "someone else has changed the stream or ended the replay",
+            Self::Cancelled => "the replay was cancelled",
             Self::FollowersWaited => "newer messages of the stream have waited for five minutes",
             Self::Stalled => "nothing has left these streams for 30 seconds",
             Self::Stopped => "the replay was stopped",
@@ -108,8 +123,8 @@ impl WaveEnd {
 /// What to do with the rows of a stream whose waves go on.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct WaveStep {
-    /// The rows that join the later waves, or need a new time.
-    pub hold: Vec<Uuid>,
+    /// The rows that join the later waves, or need a new time, each with how long it waits.
+    pub hold: Vec<(Uuid, Duration)>,
     pub release: Vec<Uuid>,
     /// How many messages are then ahead of the later waves.
     pub ahead_count: usize,
@@ -141,6 +156,57 @@ pub fn later_waves(line: &[LineEntry]) -> &[LineEntry] {
     &[]
 }
 
+/// Splits messages into runs whose ids ascend.
+fn split_into_waves(messages: &[LineEntry]) -> Vec<Vec<&LineEntry>> {
+    let mut waves: Vec<Vec<&LineEntry>> = Vec::new();
+    let mut highest = None;
+    for entry in messages.iter().filter(|it| it.can_wait()) {
+        match waves.last_mut() {
+            Some(wave) if highest <= Some(entry.id) => wave.push(entry),
+            _ => {
+                waves.push(vec![entry]);
+                highest = None;
+            }
+        }
+        if !entry.may_be_late {
+            highest = Some(entry.id);
+        }
+    }
+    waves
+}
+
+/// Gives the later waves of a stream times at which the service sends them one by one. Returns only
+/// the rows that need a new time, because a stream's waves would otherwise be rewritten at each step.
+pub fn schedule(later: &[LineEntry]) -> Vec<(Uuid, Duration)> {
+    let waves = split_into_waves(later);
+    let count = u32::try_from(waves.len()).unwrap_or(u32::MAX);
+    let gap = WAVE_GAP.min(MAX_SPAN / count.max(1));
+    let latest = WAVE_WAIT + gap * count + MAX_SLACK;
+
+    let mut additions = Vec::new();
+    let mut previous = None;
+    for wave in &waves {
+        let earliest = previous.map_or(WAVE_WAIT / 2, |time| time + gap * 7 / 8);
+        let (waiting, new): (Vec<&LineEntry>, Vec<_>) = wave.iter().partition(|it| it.is_in_wave());
+        let times = || waiting.iter().map(|it| it.due_in);
+        let time = times()
+            .max()
+            .unwrap_or(previous.map_or(WAVE_WAIT, |time| time + gap));
+
+        if time > latest || times().any(|time| time < earliest) {
+            let numbered = (0..).zip(&waves);
+            return numbered
+                .flat_map(|(number, wave)| {
+                    wave.iter().map(move |it| (it.id, WAVE_WAIT + gap * number))
+                })
+                .collect();
+        }
+        additions.extend(new.iter().map(|it| (it.id, time)));
+        previous = Some(time);
+    }
+    additions
+}
+
 /// Decides how the waves of a stream go on, or why they can't.
 pub fn next_step(line: &[LineEntry]) -> Result<WaveStep, WaveEnd> {
     let blocker = line.iter().position(|it| it.state == LineState::Postponed);
@@ -156,12 +222,12 @@ pub fn next_step(line: &[LineEntry]) -> Result<WaveStep, WaveEnd> {
     {
         return Err(WaveEnd::FailedAgain);
     }
-    // The waves ahead of someone else's postponed message can still go. The others wait until then.
+    // The waves ahead of a postponed message can still go. The others wait until those have left.
     let has_blocked_waves = blocked.iter().any(is_unsent);
-    if has_blocked_waves && (blocked[0].is_replayed || !free.iter().any(is_unsent)) {
+    if has_blocked_waves && free.is_empty() {
         return Err(WaveEnd::Blocked);
     }
-    if later.iter().any(|it| it.is_replayed && !it.is_in_wave()) {
+    if later.iter().any(|it| it.is_replayed && !it.can_wait()) {
         return Err(WaveEnd::Changed);
     }
 
@@ -171,10 +237,9 @@ pub fn next_step(line: &[LineEntry]) -> Result<WaveStep, WaveEnd> {
         let kept = kept.iter().filter(|it| it.is_in_wave());
         later.iter().filter(|it| it.can_wait()).chain(kept)
     };
-    let hold = waiting().filter(|it| !it.is_in_wave() || it.needs_renewal);
     let release = ahead.iter().chain(handed_over).filter(|it| it.is_in_wave());
     Ok(WaveStep {
-        hold: hold.map(|it| it.id).collect(),
+        hold: schedule(&Vec::from_iter(waiting().copied())),
         release: release.map(|it| it.id).collect(),
         ahead_count: ahead.len(),
         replayed_count: waiting().filter(|it| it.is_replayed).count(),
@@ -195,13 +260,15 @@ pub fn wind_down(line: &[LineEntry]) -> WaveStep {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use super::*;
 
     /// Reads a stream such as `3 1w 2wo`. After its id, a message has `w` in a later wave, `r` if it is
     /// running, `p` if it is postponed, `f` if it has failed, `l` if it may be late, `o` if the replay
     /// didn't requeue it, and `n` if it needs a renewal.
     fn line(text: &str) -> Vec<LineEntry> {
-        let entry = |word: &str| LineEntry {
+        let entry = |(place, word): (u32, &str)| LineEntry {
             id: Uuid::from_u128(word[..1].parse().unwrap()),
             state: match word {
                 _ if word.contains('w') => LineState::InWave,
@@ -212,9 +279,13 @@ mod tests {
             has_failed: word.contains('f'),
             may_be_late: word.contains('l'),
             is_replayed: !word.contains('o'),
-            needs_renewal: word.contains('n'),
+            due_in: if word.contains('n') {
+                Duration::ZERO
+            } else {
+                WAVE_WAIT + WAVE_GAP * place
+            },
         };
-        text.split_whitespace().map(entry).collect()
+        (0..).zip(text.split_whitespace()).map(entry).collect()
     }
 
     fn digits(ids: impl IntoIterator<Item = Uuid>) -> String {
@@ -249,7 +320,10 @@ mod tests {
             ("3r 1w 2w", "", ""),
             ("1w 2w", "", "12"),
             ("2w 1w 4o", "4", "2"),
-            ("3 2wn 1w 4ro", "2", ""),
+            ("3 2wn 1w 4ro", "21", ""),
+            ("3 2 1w", "2", ""),
+            ("4 3w 2p 1w", "", ""),
+            ("3 2po 1w", "", ""),
             ("2wo 1wo", "", "2"),
             ("3fo 2w", "", ""),
             ("3 2w 4po 5wo 6o", "", "5"),
@@ -257,8 +331,50 @@ mod tests {
             ("3w 2po 1wn", "1", "3"),
         ] {
             let step = next_step(&line(stream)).unwrap();
-            assert_eq!(digits(step.hold), held, "{stream}");
+            assert_eq!(
+                digits(step.hold.iter().map(|(id, _)| *id)),
+                held,
+                "{stream}"
+            );
             assert_eq!(digits(step.release), released, "{stream}");
+        }
+    }
+
+    #[test]
+    fn the_waves_keep_their_distance_and_their_bound_while_the_stream_changes() {
+        for length in [3_u32, 100, 2_000] {
+            let entry = |number: u32| LineEntry {
+                id: Uuid::from_u128(u128::from(u32::MAX - number)),
+                ..line("1")[0]
+            };
+            let mut waiting = Vec::from_iter((0..length).map(entry));
+            let mut write_count = 0;
+
+            // In each round a second passes, and one wave is released. Sometimes a message arrives.
+            for round in 0..length.min(400) {
+                let times = BTreeMap::from_iter(schedule(&waiting));
+                write_count += times.len();
+                for it in &mut waiting {
+                    it.state = LineState::InWave;
+                    it.due_in = times.get(&it.id).copied().unwrap_or(it.due_in);
+                }
+
+                let gap = if length > 144 { 1 } else { 21 };
+                let is_apart =
+                    |a: &LineEntry, b: &LineEntry| a.due_in + Duration::from_secs(gap) <= b.due_in;
+                assert!(waiting.is_sorted_by(is_apart), "{length} {round}");
+                assert!(waiting[0].due_in >= WAVE_WAIT / 2);
+                assert!(waiting.iter().all(|it| it.due_in <= LONGEST_WAIT));
+
+                waiting.remove(0);
+                for it in &mut waiting {
+                    it.due_in -= Duration::from_secs(1);
+                }
+                if round % 3 == 0 {
+                    waiting.push(entry(length + round));
+                }
+            }
+            assert!(write_count < 5 * length as usize, "{length}: {write_count}");
         }
     }
 
@@ -268,9 +384,7 @@ mod tests {
             ("3f 2w", WaveEnd::FailedAgain),
             ("3pf 2w", WaveEnd::FailedAgain),
             ("4po 3 2w", WaveEnd::Blocked),
-            ("4 3w 2p 1w", WaveEnd::Blocked),
-            ("3 2po 1w", WaveEnd::Blocked),
-            ("3 2 1w", WaveEnd::Changed),
+            ("2p 1w", WaveEnd::Blocked),
             ("3 2w 1r", WaveEnd::Changed),
         ] {
             assert_eq!(next_step(&line(stream)), Err(expected), "{stream}");

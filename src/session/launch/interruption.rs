@@ -127,15 +127,21 @@ pub(super) async fn run_interruptibly<T>(
     })
 }
 
+/// Says what becomes of the waves that a replay leaves behind.
+pub fn hint_at_waves(error: Error, replay: Uuid) -> Error {
+    error.hint(format!(
+        "the service sends the remaining waves slowly, and their streams wait for up to 72 minutes, \
+         unless you run {} or {}",
+        command!("operation resume {replay}"),
+        command!("operation cancel {replay}")
+    ))
+}
+
 /// Adds hints on how to go on with work that is partly committed.
 fn add_unfinished_hints(error: Error, work: UnfinishedWork) -> Error {
     match work {
         UnfinishedWork::Items(operation) => add_resume_hints(error, operation),
-        UnfinishedWork::Waves(operation) => error.hint(format!(
-            "the remaining waves are all sent together in two minutes, unless you run {} or {}",
-            command!("operation resume {operation}"),
-            command!("operation cancel {operation}")
-        )),
+        UnfinishedWork::Waves(operation) => hint_at_waves(error, operation),
         UnfinishedWork::Request(id) => {
             let show = command!("operation show {id}");
             let cancel = command!("operation cancel {id}");

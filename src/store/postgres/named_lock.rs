@@ -78,10 +78,22 @@ impl Store {
     /// Names are per database and shared by all of our processes. If the target has several
     /// servers, the store sticks to the one that holds the locks.
     pub async fn try_lock(&mut self, names: &[String]) -> Result<LockAttempt> {
+        let sticks_to_server = true;
+        self.try_lock_with(names, sticks_to_server).await
+    }
+
+    /// Like [`try_lock`](Self::try_lock), but the store may go on to follow a failover.
+    pub(in crate::store) async fn try_lock_with(
+        &mut self,
+        names: &[String],
+        sticks_to_server: bool,
+    ) -> Result<LockAttempt> {
         let lock_error = |error| convert_error("acquire the named lock", error);
         let connect::OpenConnection { connection, target } =
             connect::open(self.target(), self.timeouts().connect).await?;
-        self.pin_to_server(target);
+        if sticks_to_server {
+            self.pin_to_server(target);
+        }
 
         let mut connection = WatchedConnection::new(connection, self.timeouts());
         let mut channel = connection.channel();

@@ -121,3 +121,16 @@ async fn a_replay_that_nobody_has_confirmed_asks_first(db: TestDatabase) {
     make_change(&db, "undo --allow-out-of-order");
     assert_eq!(status(&db, letter), "will-be-retried");
 }
+
+#[suite::test(each_era(V0_4521, V0_8901))]
+async fn a_received_event_of_its_stream_has_not_overtaken_it(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [sent, received] = Message::events();
+    sent.send(&db).await;
+    let letter = worker.dead_letter(WorkTable::Outbox, sent.id, Some(TIMEOUT));
+    let letter = letter.await.unwrap();
+    db.insert(received.inbox_row()).await;
+    assert_eq!(worker.claim_received().await.0, [received.id]);
+
+    make_change(&db, &format!("replay {letter}"));
+}

@@ -10,7 +10,7 @@ use super::pacer::{ChunkLimits, EarlyStop, Pacer, PacerStep, Resumption};
 use super::second_connection::SecondConnection;
 use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
 use crate::changes::engine::locks::OnLocked;
-use crate::changes::engine::waves::{WaveFeed, Waves};
+use crate::changes::engine::sequel::Sequel;
 use crate::changes::report::recorded_items::RecordedItemReport;
 use crate::changes::report::remarks::RunRemarks;
 use crate::changes::report::totals::{groups_from_totals, warn_about_missing_details};
@@ -56,9 +56,8 @@ pub async fn apply(
     reporting: RunReporting<'_>,
 ) -> Result<Conclusion> {
     let operation = spec.operation_id;
-    let mut waves = Waves::new(context, spec, &verb.parameters());
+    let mut sequel = verb.sequel(context, spec);
     let chunks = OperationChunks {
-        waves: waves.feed.clone(),
         verb,
         terms,
         spec,
@@ -71,11 +70,10 @@ pub async fn apply(
         .store
         .progress()
         .set_unfinished(Some(UnfinishedWork::Items(operation)));
-    let summary = apply_on_all_connections(context, &chunks, pace, &mut waves).await;
-    // Whatever has stopped the chunks, the messages that they have requeued must keep their order.
-    let waves = waves.finish(context).await;
+    let summary = apply_on_all_connections(context, &chunks, pace, sequel.as_mut()).await;
+    let taken_back = sequel.finish(context).await;
     let mut summary = summary.map_err(|error| with_resume_hints(error, operation))?;
-    let waves = waves?;
+    let taken_back = taken_back?;
     context.store.progress().set_unfinished(None);
     context.update_layout();
 
@@ -95,8 +93,11 @@ pub async fn apply(
         tally: summary.tally,
     };
     run.add_skips(reporting.unrecorded_skips);
-    run.take_back(&waves.to_outcomes());
-    summary.remarks.done_count = summary.remarks.done_count.saturating_sub(waves.own_count);
+    run.take_back(&taken_back.to_outcomes());
+    summary.remarks.done_count = summary
+        .remarks
+        .done_count
+        .saturating_sub(taken_back.own_count);
     // How to continue matters more than the usual next steps.
     if let Some(stop) = &summary.early_stop {
         suggest_after_stop(context.console, operation, stop);
@@ -107,7 +108,7 @@ pub async fn apply(
             operation,
             overrides: terms.overrides,
             unrecorded: [reporting.unrecorded_skips, &reporting.not_agreed].concat(),
-            waves: &waves,
+            taken_back: &taken_back,
         };
         report.print_run(context, &run, &summary.remarks).await
     } else {
@@ -122,7 +123,7 @@ pub async fn apply(
             context.console.warn(&text);
         }
     }
-    Ok(waves.conclude(context, conclusion?))
+    Ok(taken_back.conclude(context, conclusion?))
 }
 
 /// Adds the pace to the record of each chunk, because flags can override the one in the plan.
@@ -158,20 +159,20 @@ async fn apply_on_all_connections(
     context: &mut Context<'_>,
     chunks: &OperationChunks<'_>,
     pace: BulkPace,
-    waves: &mut Waves,
+    sequel: &mut dyn Sequel,
 ) -> Result<ChunkSummary> {
     let tally = fetch_tally(context, chunks.spec.operation_id).await?;
     if tally.done > 0 {
-        waves.take_over(context).await?;
+        sequel.take_over(context).await?;
     }
     let second = SecondConnection::default();
     if !chunks.verb.supports_concurrency() || pace != BulkPace::default() {
-        return apply_chunks(context, chunks, pace, tally, &second, waves).await;
+        return apply_chunks(context, chunks, pace, tally, &second, sequel).await;
     }
 
     let second_store = context.store.new_connection();
     let first = async {
-        let summary = apply_chunks(context, chunks, pace, tally, &second, waves).await;
+        let summary = apply_chunks(context, chunks, pace, tally, &second, sequel).await;
         second.stop();
         summary
     };
@@ -208,7 +209,6 @@ pub(super) struct OperationChunks<'a> {
     terms: BatchTerms<'a>,
     spec: &'a OperationSpec,
     attribution: Attribution,
-    waves: WaveFeed,
     keeps_item_warnings: bool,
     pub size: u32,
 }
@@ -228,7 +228,6 @@ impl OperationChunks<'_> {
         remarks: &mut RunRemarks,
     ) -> Result<Option<ChunkResult>> {
         let mut chunk_remarks = RunRemarks::default();
-        let mut in_waves = Vec::new();
         let work = async |tx: &mut AuditedTx<'_>, claim: &MemberClaim| {
             let terms = self.terms;
             let outcomes = self.verb.change(tx, claim, terms, on_locked).await?;
@@ -236,7 +235,6 @@ impl OperationChunks<'_> {
             if self.keeps_item_warnings {
                 chunk_remarks.keep_item_warnings(&outcomes);
             }
-            in_waves = self.waves.announce(&outcomes);
             Ok(outcomes)
         };
 
@@ -246,7 +244,6 @@ impl OperationChunks<'_> {
         // Only a committed chunk has a tally.
         if chunk.as_ref().is_some_and(|chunk| chunk.tally.is_some()) {
             remarks.merge(chunk_remarks);
-            self.waves.add_committed(in_waves);
         }
 
         Ok(chunk)
@@ -267,14 +264,14 @@ async fn apply_chunks(
     pace: BulkPace,
     tally: ItemTally,
     second: &SecondConnection,
-    waves: &mut Waves,
+    sequel: &mut dyn Sequel,
 ) -> Result<ChunkSummary> {
     let spec = chunks.spec;
     let total = tally.pending;
     let is_continuation = context
         .prior_consent()
         .is_some_and(|consent| consent.is_continuation);
-    let mut pacer = Pacer::new(pace, spec, is_continuation, waves);
+    let mut pacer = Pacer::new(pace, spec, is_continuation, sequel);
     let progress = context
         .console
         .start_progress(spec.action.name(), Some(total));

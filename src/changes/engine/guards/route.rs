@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::{Release, RunnableMessage};
 use crate::changes::Verb;
 use crate::changes::verbs::guards::handover::{self, Handover, SecondRuns};
-use crate::changes::verbs::replay::StreamOrder;
+use crate::changes::verbs::replay::{StreamOrder, waves};
 use crate::domain::change::PlannedItem;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::release::Rules;
@@ -126,6 +126,7 @@ pub(super) async fn check<V: Verb>(
 
     letters.extend(fetch_letters(tx, unread).await?);
     check_letters(tx, planned, &letters).await?;
+    waves::guard::check(tx, planned, &outbox_rows).await?;
     check_outbox_rows(tx, planned, &outbox_rows).await
 }
 

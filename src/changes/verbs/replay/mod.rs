@@ -12,7 +12,7 @@ mod recording;
 mod retried_anyway;
 mod unknown_ids;
 mod verb;
-mod waves;
+pub mod waves;
 
 pub use edit::{EditVerb, object_to_uneditable};
 pub use left_behind::warn_about_left_behind;

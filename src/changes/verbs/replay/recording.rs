@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::plan::ReplayItem;
 use super::verb::{dead_letter_id, message_id};
-use super::waves::outbox_stream;
+use super::waves::plan::outbox_stream;
 use crate::base::instant::Instant;
 use crate::changes::{HANDED_OVER, done, moved};
 use crate::domain::audit_record::ReplayRecord;
@@ -192,8 +192,8 @@ pub(super) async fn settle_dead_letters(
             .collect();
         replay::settle(tx, &dead_letter_ids).await?;
 
-        // These values are already recorded, and a bulk run needs them only for its waves.
-        if records_outcomes && tx.chunk().is_some() && effects.in_waves_since.is_empty() {
+        // These values are already recorded, and a bulk run doesn't need them.
+        if records_outcomes && tx.chunk().is_some() {
             for entry in batch {
                 outcomes[entry.outcome_index].after = Value::Null;
             }

@@ -1,6 +1,6 @@
 //! Applies a replay: locks the dead letters, requeues their messages, and wakes the workers.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -12,9 +12,11 @@ use super::options::ReplayOptions;
 use super::plan::{ReplayItem, locate, plan};
 use super::recording::{ReplayEffects, ReplayRecording, record_recovering, settle_dead_letters};
 use super::retried_anyway::RetriedAnyway;
-use super::waves::{WaveRules, object_behind_returned};
+use super::waves::plan::{WaveRules, object_behind_returned};
+use super::waves::{WaveSignal, Waves};
 use crate::base::duration::format_exact;
 use crate::base::instant::Instant;
+use crate::changes::engine::sequel::Sequel;
 use crate::changes::engine::{bulk, guards};
 use crate::changes::verbs::dead_letters::save_before_images;
 use crate::changes::{
@@ -31,6 +33,7 @@ use crate::domain::replay::late_types::{LateTypes, MAY_ARRIVE_LATE};
 use crate::domain::rerun::MessageSource;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
+use crate::session::context::Context;
 use crate::settings::Settings;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters;
@@ -39,7 +42,7 @@ use crate::store::service::writes::recovery::{self, LetterToRecover};
 use crate::store::service::writes::replay::{self, MessageToRequeue};
 use crate::store::service::writes::stream_locks;
 use crate::store::service::writes::wakeups;
-use crate::store::{AuditedTx, ReadTx};
+use crate::store::{AuditedTx, OperationSpec, ReadTx};
 
 pub struct ReplayVerb {
     options: ReplayOptions,
@@ -55,6 +58,7 @@ pub struct ReplayVerb {
     pub retried_anyway: RetriedAnyway,
     /// Whether a planned item has shared its queue with another dead letter.
     has_met_other_letters: Cell<bool>,
+    wave_signal: RefCell<Option<WaveSignal>>,
 }
 
 /// Rebuilds the verb from a recorded plan.
@@ -101,6 +105,7 @@ impl ReplayVerb {
             partition_count: Cell::new(None),
             retried_anyway: RetriedAnyway::default(),
             has_met_other_letters: Cell::new(false),
+            wave_signal: RefCell::default(),
         })
     }
 
@@ -112,6 +117,11 @@ impl ReplayVerb {
         {
             self.resent_ids.clone_from(ids);
         }
+    }
+
+    pub fn has_sent_waves(&self) -> bool {
+        let signal = self.wave_signal.borrow();
+        signal.as_ref().is_some_and(WaveSignal::is_announced)
     }
 
     /// Whether later dead letters may remain in the streams. If not, that needs no further query.
@@ -284,6 +294,12 @@ impl Verb for ReplayVerb {
         true
     }
 
+    fn sequel(&self, context: &Context<'_>, spec: &OperationSpec) -> Box<dyn Sequel> {
+        let waves = Waves::new(context, spec, self.late_types.clone());
+        self.wave_signal.replace(Some(waves.signal.clone()));
+        Box::new(waves)
+    }
+
     fn supports_concurrency(&self) -> bool {
         true
     }
@@ -396,6 +412,11 @@ impl Verb for ReplayVerb {
                 .contains(&(WorkTable::Outbox, message_id(item)))
         });
         let streams = self.wave_rules().begin(tx, &in_outbox).await?;
+        if !streams.is_empty()
+            && let Some(signal) = &*self.wave_signal.borrow()
+        {
+            signal.announce();
+        }
         effects.in_waves_since = streams
             .into_iter()
             .map(|stream| (stream, tx.now()))

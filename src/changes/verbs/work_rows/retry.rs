@@ -10,6 +10,7 @@ use crate::changes::verbs::work_rows::rule::{PlannedRow, WorkRowRule, WorkRowVer
 use crate::changes::verbs::work_rows::{self, followers};
 use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::effect::Effect;
+use crate::domain::no_op::NoOp;
 use crate::domain::postponement::ChangeEffect;
 use crate::error::Result;
 use crate::flags::recorded;
@@ -74,7 +75,9 @@ impl WorkRowRule for RetryRule {
 
     fn adjust_selection(&self, selected: MemberSelection) -> MemberSelection {
         let at = self.at.to_bound();
-        selected.sparing_postponed(at.map_or(ChangeEffect::Override, ChangeEffect::RunAt))
+        selected
+            .without_no_ops([NoOp::InWave])
+            .sparing_postponed(at.map_or(ChangeEffect::Override, ChangeEffect::RunAt))
     }
 
     fn check_options(&self, tx: &ReadTx<'_>) -> Result<()> {
@@ -132,7 +135,7 @@ impl WorkRowRule for RetryRule {
     }
 
     fn hastens(&self, facts: &PlannedRow) -> bool {
-        facts.will_be_due() || facts.new_schedule < facts.row.scheduled_for
+        facts.will_be_due() || facts.was_in_wave || facts.new_schedule < facts.row.scheduled_for
     }
 
     fn add_batch_notes(&self, planned: &mut [PlannedItem<PlannedRow>], overrides: &[&'static str]) {

@@ -129,6 +129,8 @@ pub struct PlannedRow {
     /// Whether the row is set aside. It is brought back just before the change, so a rule plans it
     /// like any other follower, and the audit log saves it as one.
     pub was_set_aside: bool,
+    /// Whether that is because it waits for a later wave of a replay.
+    pub was_in_wave: bool,
     pub ended_postponements: Vec<Postponement>,
     /// The end of a new park, if someone else's keeps the row waiting for longer.
     pub parked_until: Option<Instant>,
@@ -278,6 +280,7 @@ impl<R: WorkRowRule> Verb for WorkRowVerb<R> {
             has_failed_bit: row.status.is_failed(),
             is_renewed: false,
             was_set_aside: row.has_aside_mark(),
+            was_in_wave: row.is_in_wave(),
             ended_postponements: Vec::new(),
             parked_until: None,
             ended_parks: Vec::new(),

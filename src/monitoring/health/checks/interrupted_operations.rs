@@ -2,9 +2,10 @@
 
 use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::check::MeasuredValue;
+use crate::domain::replay::waves::LOCK_GRACE;
 use crate::error::Result;
 use crate::store::ReadTx;
-use crate::store::operator::checks;
+use crate::store::operator::{checks, waves};
 
 pub(in crate::monitoring::health) const CHECK: HealthCheck = HealthCheck {
     name: CheckName::InterruptedOperations,
@@ -12,16 +13,34 @@ pub(in crate::monitoring::health) const CHECK: HealthCheck = HealthCheck {
         "interrupted-operations",
         "0",
         "",
-        "Partly applied operations and interrupted repairs that nobody is running.",
+        "Partly applied operations, interrupted repairs and waves of a replay that nobody is running.",
     )],
-    prefetch: |tx, _| vec![checks::interrupted_query(tx)],
+    prefetch: |tx, _| {
+        let mut queries = vec![checks::interrupted_query(tx)];
+        queries.extend(waves::abandoned_query(tx, LOCK_GRACE));
+        queries
+    },
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
-    let operations = checks::list_interrupted(tx).await?;
-    let count = i64::try_from(operations.len()).unwrap_or(i64::MAX);
+    let mut operations = checks::list_interrupted(tx).await?;
+    let abandoned = waves::list_abandoned(tx, LOCK_GRACE).await?;
+    operations.retain(|it| {
+        abandoned
+            .iter()
+            .all(|waves| waves.operation_id != it.operation_id)
+    });
+    let count = i64::try_from(operations.len() + abandoned.len()).unwrap_or(i64::MAX);
     let values = [MeasuredValue::from_count(count)];
+
+    // These come first, because their streams wait for them.
+    if let Some(latest) = abandoned.first() {
+        let waiting = counted(latest.count, "message waits", "messages wait");
+        let message = format!("a replay has stopped, and {waiting} for its waves");
+        let command = format!("operation resume {}", latest.operation_id);
+        return Ok(CheckReading::new(values, message.clone(), command).with_advice(message, None));
+    }
     let Some(latest) = operations.first() else {
         // There are usually none, so only say so if this check was requested by name.
         if !cache.options.requested_by_name {

@@ -9,6 +9,7 @@ CASE
         WHERE park.kind = 'parked' AND park.until = 'infinity' AND is_own(park, $actor::text, $role::text)
         LIMIT 1
     ) THEN 'parked'
+    WHEN 'in-wave' = ANY ($no_op_states) AND is_in_wave(p) THEN 'in-wave'
     WHEN 'not-leased' = ANY ($no_op_states) AND p.instance_id IS NULL THEN 'not-leased'
     -- A row keeps its error if an operator resets its attempts.
     WHEN 'not-attempted' = ANY ($no_op_states) AND p.attempts = 0 AND p.tries = 0 AND p.error IS NULL AND NOT has_failed(p)

@@ -28,7 +28,7 @@ use crate::domain::error_text::{LASTING_REJECTION, MAX_CHARS_READ};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::max_attempts_by_reason;
 use crate::domain::release::Rules;
-use crate::domain::replay::waves::{MARK_OFFSET, WAVE_WAIT};
+use crate::domain::replay::waves::{LONGEST_WAIT, MARK_OFFSET};
 use crate::domain::row_wait::LATE_AFTER;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::stream_hold::{ASIDE_HOLD_INSTANCE, HOLD_INSTANCE};
@@ -171,7 +171,7 @@ fn built_in(name: &str) -> Option<BuiltIn> {
         "late_after" => |_, _| Some(format!("interval '{} s'", LATE_AFTER.as_secs())),
         "hold_instance" => |_, _| Some(format!("uuid '{HOLD_INSTANCE}'")),
         "aside_hold_instance" => |_, _| Some(format!("uuid '{ASIDE_HOLD_INSTANCE}'")),
-        "wave_wait" => |_, _| Some(format!("interval '{} s'", WAVE_WAIT.as_secs())),
+        "longest_wave_wait" => |_, _| Some(format!("interval '{} s'", LONGEST_WAIT.as_secs())),
         "wave_mark_offset" => |_, _| Some(format!("interval '{} s'", MARK_OFFSET.as_secs())),
         "aside_micros" => |_, _| Some(SET_ASIDE_MICROS.to_string()),
         "aside_mark" => |_, _| Some(format!("timestamptz '{}'", SET_ASIDE_MARK.rfc3339())),

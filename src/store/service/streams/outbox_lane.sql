@@ -3,7 +3,7 @@
 -- idx_outbox_scheduled_for finds the blockers, and idx_outbox_stream_run finds the rest. Without that index this is a
 -- scan and needs a timeout. Rows waiting to be grouped are never followers. They block if $grouped_rows_block is set,
 -- and otherwise one of them is returned as an example. A row that is set aside counts as a blocker only if it
--- outlasts all that are ahead of it, because it otherwise returns with them.
+-- outlasts all that are ahead of it, because it otherwise returns with them. The waves of a replay count as one.
 SELECT
     'wh_outbox' AS source_table, NULL::text AS perspective_name, w.waiting, b.blockers, w.followers, w.freed,
     w.leased_followers, w.tied, w.oldest_follower_at, w.ahead, coalesce(b.ids[:$max_ids], '{}') || coalesce(w.ids[:$max_ids], '{}')
@@ -17,11 +17,11 @@ FROM (
         SELECT e.message_id, e.created_at, e.emission_position,
                e.coalesce_group IS NULL OR $grouped_rows_block AS blocks,
                has_aside_mark(e) AS is_set_aside,
-               (e.scheduled_for <= max(e.scheduled_for) OVER (
-                   ORDER BY outbox_order_columns(e) ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING
-               )) IS NOT TRUE AS outlasts_others
+               (e.scheduled_for <= max(e.scheduled_for) OVER ahead OR is_in_wave(e) AND bool_or(is_in_wave(e)) OVER ahead)
+                   IS NOT TRUE AS outlasts_others
         FROM outbox_rows AS e
         WHERE e.stream_id = $stream AND outbox_row_blocks(e) AND e.processed_at IS NULL
+        WINDOW ahead AS (ORDER BY outbox_order_columns(e) ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING)
     ) AS row
     WHERE row.outlasts_others OR NOT row.is_set_aside
 ) AS b

@@ -2,6 +2,7 @@
 //! later waves wait.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use sqlx::FromRow;
 use uuid::Uuid;
@@ -43,7 +44,7 @@ struct LineRow {
     message_type: Option<String>,
     state: String,
     has_failed: bool,
-    needs_renewal: bool,
+    seconds_left: f64,
 }
 
 /// Reads the waiting messages of each stream, in their order. None is marked as replayed.
@@ -70,7 +71,7 @@ pub async fn fetch_lines(
             has_failed: row.has_failed,
             may_be_late: row.message_type.is_some_and(|it| late_types.includes(&it)),
             is_replayed: false,
-            needs_renewal: row.needs_renewal,
+            due_in: Duration::try_from_secs_f64(row.seconds_left).unwrap_or(Duration::MAX),
         });
     }
     Ok(lines)
@@ -92,9 +93,11 @@ pub async fn find_dead_lettered(
 }
 
 /// Makes rows wait in later waves, or renews that. Those that a worker is claiming are left alone.
-pub async fn hold(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<()> {
-    if !ids.is_empty() {
-        let update = statement(HOLD).param("ids", ids);
+pub async fn hold(tx: &mut AuditedTx<'_>, waits: &[(Uuid, Duration)]) -> Result<()> {
+    if !waits.is_empty() {
+        let update = statement(HOLD)
+            .param("ids", column(waits, |(id, _)| *id))
+            .param("waits", column(waits, |(_, wait)| wait.as_secs_f64()));
         tx.execute("schedule the later waves", update).await?;
     }
     Ok(())

@@ -8,8 +8,10 @@ use crate::support::change::run_change;
 use crate::support::command::{Running, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
-use crate::support::living_service::LivingService;
+use crate::support::housekeeping::advance_clock;
+use crate::support::living_service::{Broker, LivingService};
 use crate::support::message::{Message, MessageKind};
+use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::{Worker, publish};
@@ -350,7 +352,7 @@ async fn a_killed_replay_can_be_resumed_or_cancelled(db: TestDatabase) {
         let replay = start(&db, &command(&db, REPLAY)).await;
         replay.signal(Signal::SIGKILL);
         replay.wait();
-        let bounded = "SELECT max(scheduled_for) <= now() + interval '2 minutes' FROM wh_outbox";
+        let bounded = "SELECT max(scheduled_for) <= now() + interval '3 minutes' FROM wh_outbox";
         assert!(db.scalar::<bool>(bounded).await);
 
         // Only their replay releases the later waves.
@@ -413,7 +415,7 @@ async fn a_killed_replay_can_be_resumed_if_only_newer_messages_wait(db: TestData
 
 #[suite::test(era(V0_4521))]
 async fn a_colleagues_change_ends_the_waves_and_stays(db: TestDatabase) {
-    let _service = LivingService::start(&db).await;
+    let mut service = LivingService::start(&db).await;
 
     for change in [
         "park ID --actor maria",
@@ -437,7 +439,7 @@ async fn a_colleagues_change_ends_the_waves_and_stays(db: TestDatabase) {
                 .replace("OPERATION", &last_replay(&db).await.to_string());
             command(&db, &line).run().expect_status(0);
         }
-        replay.wait().expect_status(3);
+        service.work_beside(replay).await.expect_status(3);
 
         let parked: Vec<Uuid> = db
             .scalar("SELECT ARRAY(SELECT message_id FROM wh_outbox WHERE scheduled_for > now())")
@@ -500,4 +502,201 @@ async fn nothing_waits_for_a_late_type_or_on_a_schema_with_positions(db: TestDat
 
     let count_due = "SELECT count(*) FROM wh_outbox WHERE scheduled_for IS NULL";
     assert_eq!(db.scalar::<i64>(count_due).await, 3);
+}
+
+/// The order of the ids of a stream in which every message is a wave of its own.
+fn descending<const N: usize>() -> [i32; N] {
+    std::array::from_fn(|index| i32::try_from(N - index).unwrap())
+}
+
+#[suite::test(era(V0_4521))]
+async fn a_cancellation_stops_a_replay_beside_a_fast_worker_and_both_say_why(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let events = dead_stream(&db, descending::<80>()).await;
+    let replay = start(&db, &command(&db, REPLAY)).await;
+
+    let cancel = command(&db, &format!("operation cancel {}", last_replay(&db).await));
+    let cancelled = service.work_beside(cancel.spawn()).await.expect_status(0);
+    let stopped = service.work_beside(replay).await.expect_status(3);
+
+    let sent = numbers(&events, &service.ran);
+    assert!(sent.len() < 69 && sent.is_sorted(), "{sent:?}");
+    assert_eq!(sent.len() + count_undecided(&db), events.len());
+    for output in [cancelled, stopped] {
+        output.assert_stdout_contains("because the replay was cancelled");
+    }
+    let verify = Whizbang::new(&db).args(["audit", "verify"]);
+    verify.run().expect_status(0);
+}
+
+#[suite::test(era(V0_4521))]
+async fn a_retry_leaves_the_later_waves_alone(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let events = dead_stream(&db, [3, 2, 1]).await;
+    let replay = start(&db, &command(&db, REPLAY)).await;
+
+    let by_filter = run_change(&db, "retry --table outbox --all").expect_status(0);
+    assert_eq!(by_filter.json()["summary"]["done"], 1);
+    for (event, flags) in [
+        (&events[1], ""),
+        (&events[2], ""),
+        (&events[1], " --at +1h"),
+    ] {
+        let by_id = run_change(&db, &format!("retry {}{flags}", event.id)).expect_status(6);
+        assert_eq!(by_id.json()["data"][0]["code"], "out-of-order");
+    }
+
+    service.work_beside(replay).await.expect_status(0);
+    assert_eq!(numbers(&events, &service.ran), [1, 2, 3]);
+}
+
+#[suite::test(era(V0_4521))]
+async fn the_waves_ahead_of_a_park_go_on(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let events = dead_stream(&db, descending::<5>()).await;
+    let replay = start(&db, &command(&db, REPLAY)).await;
+
+    run_change(&db, &format!("park {}", events[3].id)).expect_status(0);
+    service.work_beside(replay).await.expect_status(3);
+    assert_eq!(numbers(&events, &service.ran), [1, 2, 3]);
+
+    run_change(&db, "unpark --all").expect_status(0);
+    let replay = command(&db, REPLAY).spawn();
+    service.work_beside(replay).await.expect_status(0);
+    assert_eq!(numbers(&events, &service.ran), [1, 2, 3, 4, 5]);
+}
+
+#[suite::test(era(V0_4521))]
+async fn abandoned_waves_are_reported_and_go_in_order_until_a_replay_takes_over(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut service = LivingService::start(&db).await;
+    let events = dead_stream(&db, descending::<6>()).await;
+    let check = Whizbang::new(&db).args(["check", "interrupted-operations"]);
+    let replay = start(&db, &command(&db, REPLAY)).await;
+    db.wait_until(
+        "SELECT max(settled_at) < now() - interval '10s' FROM whizbang_operator.operations",
+    )
+    .await;
+    check.run().expect_status(0);
+
+    replay.signal(Signal::SIGKILL);
+    replay.wait();
+    db.wait_until("SELECT count(*) = 0 FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'whizbang-cli lock'")
+        .await;
+    check.run().expect_status(1);
+    screens.add(&Whizbang::new(&db).args(["overview"]).run());
+
+    // An idle worker looks for work every 20 seconds.
+    while service.ran.len() < 3 {
+        advance_clock(&db, "20 seconds").await;
+        service.work().await;
+    }
+    assert_eq!(numbers(&events, &service.ran), [1, 2, 3]);
+
+    // Only the same replay takes over, even once the waves are overdue.
+    run_change(&db, &format!("park {}", events[5].id)).expect_status(0);
+    let unpark = run_change(&db, "unpark --all").expect_status(6);
+    assert_eq!(unpark.json()["data"][0]["code"], "out-of-order");
+    advance_clock(&db, "10 minutes").await;
+    command(&db, "replay --type Other").run().expect_status(0);
+    check.run().expect_status(1);
+
+    let repeated = command(&db, REPLAY).spawn();
+    db.wait_until("SELECT count(*) > 0 FROM wh_outbox WHERE scheduled_for IS NULL")
+        .await;
+    screens.add(&service.work_beside(repeated).await.expect_status(0));
+    run_change(&db, "unpark --all").expect_status(0);
+    service.work().await;
+    assert_eq!(numbers(&events, &service.ran), [1, 2, 3, 4, 5, 6]);
+    check.run().expect_status(0);
+}
+
+#[suite::test(full, era(V0_4521))]
+async fn waves_outlast_an_outage_of_the_database(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let events = dead_stream(&db, [3, 2, 1]).await;
+    let proxy = Proxy::new(&db);
+    let replay = command(&db, REPLAY).env("WHIZBANG_DATABASE_URL", proxy.url());
+    let replay = start(&db, &replay).await;
+    db.wait_until("SELECT count(*) > 0 FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'whizbang-cli lock'")
+        .await;
+
+    proxy.cut();
+    tokio::time::sleep(std::time::Duration::from_secs(35)).await;
+    proxy.restore();
+
+    service.work_beside(replay).await.expect_status(0);
+    assert_eq!(numbers(&events, &service.ran), [1, 2, 3]);
+}
+
+/// The steps of docs/tasks/older-services.md.
+#[suite::test(era(V0_2603))]
+async fn messages_that_return_while_the_broker_is_down_are_later_sent_in_order(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    service.broker = Broker::Failing;
+    let events = half_dead_stream(&db).await;
+    let change = |line: &str| run_change(&db, line).expect_status(0);
+
+    change("replay --table outbox --status undecided,on-hold,promoted --since 1d --no-waves");
+    service.work().await;
+    change("park --table outbox --all --reset-attempts");
+    let newer = Message::new(MessageKind::Event, events[0].stream, 5);
+    newer.send(&db).await;
+
+    service.broker = Broker::Up;
+    change("promote --table outbox --all --min-attempts 0 --include-postponed");
+    let replay = command(&db, "replay --table outbox --status promoted").spawn();
+    service.work_beside(replay).await.expect_status(0);
+
+    let all = [&events[..], &[newer]].concat();
+    assert_eq!(numbers(&all, &service.ran), [1, 2, 3, 4, 5]);
+}
+
+#[suite::test(era(V0_4521))]
+async fn an_unpark_does_not_send_the_waves_of_a_parked_stream_together(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let events = dead_stream(&db, [3, 2, 1]).await;
+    let stream = events[0].stream;
+    let replay = start(&db, &command(&db, REPLAY)).await;
+    run_change(&db, &format!("stream park {stream}")).expect_status(0);
+    replay.wait();
+
+    run_change(&db, &format!("stream unpark {stream}")).expect_status(6);
+
+    let promote = format!(
+        "promote {} --with-followers --include-postponed",
+        events[0].id
+    );
+    run_change(&db, &promote).expect_status(0);
+    let replay = command(&db, "replay --status promoted").spawn();
+    service.work_beside(replay).await.expect_status(0);
+    assert_eq!(numbers(&events, &service.ran), [1, 2, 3]);
+}
+
+#[suite::test(era(V0_4521))]
+async fn an_unpark_does_not_release_the_abandoned_waves_behind_it(db: TestDatabase) {
+    let mut service = LivingService::start(&db).await;
+    let events = dead_stream(&db, [3, 2, 1]).await;
+    let replay = start(&db, &command(&db, REPLAY)).await;
+    replay.signal(Signal::SIGKILL);
+    replay.wait();
+    run_change(&db, &format!("park {}", events[0].id)).expect_status(0);
+    db.execute(
+        "UPDATE wh_outbox SET scheduled_for = scheduled_for - interval '10 minutes',
+                              lease_expiry = lease_expiry - interval '10 minutes'",
+    )
+    .await;
+
+    let resume = format!("operation resume {}", last_replay(&db).await);
+    let unpark = command(&db, "unpark --all");
+    unpark
+        .run()
+        .expect_status(6)
+        .assert_stdout_contains(&resume);
+
+    command(&db, &resume).run().expect_status(3);
+    unpark.run().expect_status(0);
+    let replay = command(&db, REPLAY).spawn();
+    service.work_beside(replay).await.expect_status(0);
+    assert_eq!(numbers(&events, &service.ran), [1, 2, 3]);
 }

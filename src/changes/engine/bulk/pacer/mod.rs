@@ -10,7 +10,7 @@ use uuid::Uuid;
 use self::canary::CanaryStatus;
 use self::pause::{Pause, PauseEnd};
 use super::pace::BulkPace;
-use crate::changes::engine::waves::Waves;
+use crate::changes::engine::sequel::Sequel;
 use crate::domain::change::ItemTally;
 use crate::domain::operation::OperationWait;
 use crate::domain::outcome::Progress;
@@ -109,7 +109,7 @@ impl<'w> Pacer<'w> {
         pace: BulkPace,
         spec: &OperationSpec,
         is_continuation: bool,
-        waves: &'w mut Waves,
+        sequel: &'w mut dyn Sequel,
     ) -> Self {
         let now = Instant::now();
         Self {
@@ -125,7 +125,7 @@ impl<'w> Pacer<'w> {
             baseline: None,
             not_done_before: is_continuation.then_some(0),
             is_continuation,
-            pause: Pause::new(spec.operation_id, waves),
+            pause: Pause::new(spec.operation_id, sequel),
             refailed_count: None,
         }
     }
@@ -137,7 +137,7 @@ impl<'w> Pacer<'w> {
         chunk_size: u32,
         tally: ItemTally,
     ) -> Result<PacerStep> {
-        self.pause.waves.keep_going(context).await;
+        self.pause.sequel.keep_going(context).await;
         let step = self.find_next_step(context, chunk_size, tally).await?;
         self.pause.end(context).await?;
         if context.store.progress().is_stop_postponed() {

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use uuid::Uuid;
 
-use crate::changes::engine::waves::Waves;
+use crate::changes::engine::sequel::Sequel;
 use crate::domain::operation::OperationWait;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
@@ -16,8 +16,8 @@ const RENEWAL_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(super) struct Pause<'w> {
     operation: Uuid,
-    /// They go on during every wait.
-    pub waves: &'w mut Waves,
+    /// It goes on during every wait.
+    pub sequel: &'w mut dyn Sequel,
     /// What other terminals were last told, and when.
     published: Option<(OperationWait, Instant)>,
 }
@@ -31,10 +31,10 @@ pub(super) enum PauseEnd {
 }
 
 impl<'w> Pause<'w> {
-    pub fn new(operation: Uuid, waves: &'w mut Waves) -> Self {
+    pub fn new(operation: Uuid, sequel: &'w mut dyn Sequel) -> Self {
         Self {
             operation,
-            waves,
+            sequel,
             published: None,
         }
     }
@@ -58,7 +58,7 @@ impl<'w> Pause<'w> {
         }
 
         tokio::time::sleep(POLL_INTERVAL).await;
-        self.waves.keep_going(context).await;
+        self.sequel.keep_going(context).await;
         if context.store.progress().is_stop_postponed() {
             return Ok(PauseEnd::OperationEnded);
         }

@@ -40,7 +40,7 @@
     FROM surrounded AS m
     WHERE NOT m.is_waiting OR m.message_id IN (SELECT d.source_id FROM dead AS d)
 ), overtaken AS MATERIALIZED (
-    -- The dead events below the highest version of their stream that has run.
+    -- The dead events below the highest version of their stream that has run. A received event was never in the outbox.
     SELECT event.id
     FROM (
         SELECT e.stream_id, min(e.version) AS lowest, array_agg(e.event_id) AS ids, array_agg(e.version) AS versions
@@ -52,7 +52,7 @@
         SELECT later.version
         FROM (
             SELECT e.event_id, e.stream_id, e.version FROM event_rows AS e
-            WHERE e.stream_id = stream.stream_id AND e.version > stream.lowest
+            WHERE e.stream_id = stream.stream_id AND e.version > stream.lowest AND e.origin_service_id IS NULL
             ORDER BY e.version DESC OFFSET 0
         ) AS later
         WHERE coalesce(

@@ -122,6 +122,15 @@ was_started_by($operation, $actor) := $operation.actor = $actor AND $operation.d
 -- How pg_locks shows one key of an advisory lock that was taken with hashtext(name).
 lock_key_of($name) := hashtext($name)::bigint & 4294967295;
 
+-- Whether a session holds a lock of postgres/named_lock.rs.
+is_named_lock_held($name) :=
+    EXISTS (
+        SELECT FROM pg_locks AS l
+        JOIN pg_database AS d ON d.oid = l.database AND d.datname = current_database()
+        WHERE l.locktype = 'advisory' AND l.objsubid = 2 AND l.granted
+          AND l.classid::bigint = lock_key_of('whizbang-cli') AND l.objid::bigint = lock_key_of($name)
+    );
+
 -- Whether a session holds or awaits the lock of LOCK_SHARED in bulk/mod.rs.
 has_running_chunk($operation) :=
     EXISTS (

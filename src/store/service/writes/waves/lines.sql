@@ -7,7 +7,7 @@ SELECT w.stream_id, w.message_id AS id, CASE WHEN $with_types THEN w.message_typ
            ELSE 'due'
        END AS state,
        has_failed(w) AS has_failed,
-       (w.scheduled_for < now() + wave_wait() / 2) IS TRUE AS needs_renewal
+       CASE WHEN is_in_wave(w) THEN greatest(extract(epoch FROM w.scheduled_for - now()), 0) ELSE 0 END::float8 AS seconds_left
 FROM outbox_rows AS w
 WHERE w.stream_id = ANY ($streams) AND is_in_line(w)
 ORDER BY w.stream_id, w.created_at, w.message_id

@@ -1,16 +1,24 @@
 //! The items that a replay sends in [waves](crate::domain::replay::waves).
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
+use serde_json::json;
 use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
+use crate::domain::change::ChangeAction;
+use crate::domain::operation::OperationState;
 use crate::error::Result;
+use crate::store::operator::operations;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
+use crate::store::postgres::named_lock::{LockAttempt, NamedLock};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::Store;
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
+
+const WAVES_LEFT: &str = include_str!("left.sql");
 
 queries! {
     ITEMS = ["
@@ -27,25 +35,18 @@ queries! {
         GROUP BY i.stream_id"];
 
     OF_OTHER_REPLAYS = ["
-        SELECT i.message_id AS id FROM whizbang_operator.items AS i
+        SELECT i.message_id AS id FROM readable_items AS i
         WHERE i.message_id = ANY ($messages) AND i.operation_id <> $operation AND i.result = 'done'
           AND i.after ? 'in_waves_since' AND NOT was_undone(i)"];
 
-    // The replay that has last requeued messages in each stream that has waves.
-    WITH_WAVES_LEFT = ["
-        SELECT waiting.stream_id, replay.operation_id
-        FROM (
-            SELECT DISTINCT w.stream_id FROM outbox_rows AS w
-            WHERE w.scheduled_for > now() AND w.scheduled_for <= now() + 2 * wave_wait() AND w.processed_at IS NULL
-              AND is_in_wave(w) AND ($stream::uuid IS NULL OR w.stream_id = $stream)
-        ) AS waiting
-        CROSS JOIN LATERAL (
-            SELECT i.operation_id
-            FROM (SELECT * FROM readable_items AS i WHERE i.stream_id = waiting.stream_id OFFSET 0) AS i
-            WHERE i.after ? 'in_waves_since'
-            ORDER BY (i.after ->> 'in_waves_since')::timestamptz DESC
-            LIMIT 1
-        ) AS replay"];
+    WITH_WAVES_LEFT = [WAVES_LEFT, "SELECT w.stream_id, w.operation_id FROM waves_left AS w"];
+    ABANDONED = [WAVES_LEFT, include_str!("abandoned.sql")];
+
+    // A finished operation can't change, so a step without items records that its waves are cancelled.
+    IS_CANCELLED = ["
+        SELECT o.operation_id AS id FROM whizbang_operator.operations AS o
+        WHERE o.operation_id = $operation AND o.state = 'cancelled'
+           OR o.parent_id = $operation AND o.selection ? 'cancels_waves'"];
 }
 
 /// A message that was requeued in a stream with waves.
@@ -105,7 +106,69 @@ pub async fn find_replays(tx: &mut ReadTx<'_>, stream: Option<Uuid>) -> Result<B
     Ok(find_streams(tx, stream).await?.into_values().collect())
 }
 
+/// A replay whose later waves wait, although no process sends them.
+#[derive(Clone, Copy, Debug, FromRow)]
+pub struct AbandonedWaves {
+    pub operation_id: Uuid,
+    pub count: i64,
+}
+
+/// Leaves out the replays that have ended within `grace`.
+pub async fn list_abandoned(tx: &mut ReadTx<'_>, grace: Duration) -> Result<Vec<AbandonedWaves>> {
+    match abandoned_query(tx, grace) {
+        Some(query) => tx.fetch_all("look for abandoned waves", query).await,
+        None => Ok(Vec::new()),
+    }
+}
+
+/// The query of [`list_abandoned`], for prefetching.
+pub fn abandoned_query(tx: &ReadTx<'_>, grace: Duration) -> Option<Statement> {
+    tx.rules().sorts_by_id.then(|| {
+        statement(ABANDONED)
+            .param("stream", None::<Uuid>)
+            .param("grace_seconds", grace.as_secs().cast_signed())
+    })
+}
+
+pub async fn is_cancelled(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<bool> {
+    let query = statement(IS_CANCELLED).param("operation", operation);
+    let records: Vec<Uuid> = tx.fetch_ids("look for a cancellation", query).await?;
+    Ok(!records.is_empty())
+}
+
 impl Store {
+    /// Shows other terminals that this process sends the waves of a replay, unless another does.
+    pub async fn try_lock_waves(&mut self, operation: Uuid) -> Result<Option<NamedLock>> {
+        let sticks_to_server = false;
+        let attempt = self
+            .try_lock_with(&[format!("waves {operation}")], sticks_to_server)
+            .await?;
+        Ok(match attempt {
+            LockAttempt::Held(lock) => Some(lock),
+            LockAttempt::Taken { .. } => None,
+        })
+    }
+
+    /// Records that the waves of a replay are to end, for whichever process sends them.
+    pub async fn cancel_waves(&mut self, replay: &OperationSpec) -> Result<()> {
+        let mut step = OperationSpec {
+            operation_id: Uuid::now_v7(),
+            action: ChangeAction::Undo,
+            selection: json!({"cancels_waves": true}),
+            parameters: json!({"operation": replay.operation_id}),
+            requested_ids: Vec::new(),
+            ..replay.clone()
+        };
+        step.actor.parent_operation = Some(replay.operation_id);
+
+        let record = async |tx: &mut AuditedTx<'_>| {
+            operations::start(tx, &step).await?;
+            operations::settle(tx, &[], &OperationState::Settled, None).await?;
+            operations::append_audit(tx).await
+        };
+        Ok(self.transact(&step, CommitMode::Apply, record).await?)
+    }
+
     /// Runs a transaction that moves a replay's waves on. It needs no record of its own, because the
     /// replay's items say that they are sent in waves.
     pub async fn advance_waves(

@@ -1,17 +1,18 @@
 //! Decides which streams a replay sends in [waves](crate::domain::replay::waves), and makes the
-//! later waves wait. `engine/waves/` releases them.
+//! later waves wait.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::plan::ReplayItem;
-use super::verb::message_id;
+use crate::changes::verbs::replay::plan::ReplayItem;
+use crate::changes::verbs::replay::verb::message_id;
 use crate::domain::change::PlannedItem;
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::replay::late_types::LateTypes;
-use crate::domain::replay::waves::{LineEntry, LineState, NO_WAVES, later_waves};
+use crate::domain::replay::waves::{LineEntry, LineState, NO_WAVES, later_waves, schedule};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::operator::waves::count_returned;
@@ -19,7 +20,7 @@ use crate::store::service::streams::delays::may_any_instance_claim;
 use crate::store::service::writes::waves;
 use crate::store::{AuditedTx, ReadTx};
 
-pub(super) struct WaveRules<'a> {
+pub(in crate::changes::verbs::replay) struct WaveRules<'a> {
     pub is_disabled: bool,
     pub late_types: &'a LateTypes,
 }
@@ -113,7 +114,7 @@ impl WaveRules<'_> {
             has_failed: false,
             may_be_late: self.late_types.includes(&letter.message_type),
             is_replayed: true,
-            needs_renewal: false,
+            due_in: Duration::ZERO,
         }
     }
 
@@ -147,17 +148,14 @@ impl WaveRules<'_> {
                 needing_waves.contains(stream) || line.iter().any(LineEntry::is_in_wave);
             has_waves && !later_waves(line).is_empty()
         });
-        let later = lines.values().flat_map(|line| later_waves(line));
-        let due = later
-            .filter(|it| it.state == LineState::Due)
-            .map(|it| it.id);
-        waves::hold(tx, &Vec::from_iter(due)).await?;
+        let times = lines.values().flat_map(|line| schedule(later_waves(line)));
+        waves::hold(tx, &Vec::from_iter(times)).await?;
         Ok(lines.into_keys().collect())
     }
 }
 
 /// Keeps a later chunk from overtaking the messages that have returned, whatever its overrides.
-pub(super) async fn object_behind_returned(
+pub(in crate::changes::verbs::replay) async fn object_behind_returned(
     tx: &mut AuditedTx<'_>,
     planned: &mut [PlannedItem<ReplayItem>],
 ) -> Result<()> {
@@ -182,7 +180,7 @@ pub(super) async fn object_behind_returned(
     Ok(())
 }
 
-pub(super) fn outbox_stream(item: &ReplayItem) -> Option<Uuid> {
+pub(in crate::changes::verbs::replay) fn outbox_stream(item: &ReplayItem) -> Option<Uuid> {
     match item.message.table {
         Some(WorkTable::Outbox) => item.message.stream_id,
         _ => None,

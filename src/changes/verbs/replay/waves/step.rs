@@ -13,13 +13,13 @@ use crate::changes::engine::followers::move_followers;
 use crate::changes::verbs::undo::{UndoPurpose, UndoSettings, UndoVerb};
 use crate::domain::change::ChangeAction;
 use crate::domain::replay::waves::{
-    LineEntry, LineState, STALL_LIMIT, WaveEnd, WaveStep, next_step, wind_down,
+    LONGEST_WAIT, LineEntry, LineState, STALL_LIMIT, WaveEnd, WaveStep, next_step, wind_down,
 };
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::operator::bulk::MemberClaim;
-use crate::store::operator::waves::{fetch_items, find_of_other_replays};
+use crate::store::operator::waves::{fetch_items, find_of_other_replays, is_cancelled};
 use crate::store::service::writes::{set_aside, stream_locks, wakeups, waves};
 use crate::store::{AuditedTx, ReadTx};
 
@@ -43,8 +43,17 @@ impl Waves {
             return Ok(());
         }
 
-        let read = async |tx: &mut ReadTx<'_>| self.plan_steps(tx).await;
-        let steps = context.store.read(read).await?;
+        let read = async |tx: &mut ReadTx<'_>| {
+            if self.general_end.is_none() && is_cancelled(tx, self.replay.operation_id).await? {
+                return Ok(None);
+            }
+            self.plan_steps(tx).await.map(Some)
+        };
+        let Some(steps) = context.store.read(read).await? else {
+            self.await_turn(context).await;
+            self.end_all(WaveEnd::Cancelled);
+            return Ok(());
+        };
         let (returning, others): (Vec<_>, Vec<_>) =
             steps.into_iter().partition(|step| !step.unsent.is_empty());
         let (idle, busy): (Vec<_>, Vec<_>) = others
@@ -129,8 +138,11 @@ impl Waves {
         if !releasing.is_empty() {
             self.last_departure = Clock::now();
         }
-        if self.feed.progress.is_stop_postponed() {
-            self.cancel();
+        let longest_wait = lines.values().flatten().map(|it| it.due_in).max();
+        self.last_wave_at = Clock::now() + longest_wait.unwrap_or_default().min(LONGEST_WAIT);
+
+        if self.signal.progress.is_stop_postponed() {
+            self.end_all(WaveEnd::Stopped);
         } else if self.last_departure.elapsed() > STALL_LIMIT {
             self.general_end
                 .get_or_insert((WaveEnd::Stalled, Clock::now()));
