@@ -124,6 +124,14 @@ pub(super) async fn check<V: Verb>(
         }
     }
 
+    let known_ids = letters.iter().map(ReturningLetter::id);
+    let ids = Vec::from_iter(known_ids.chain(unread.iter().map(|(.., id)| *id)));
+    if !ids.is_empty() {
+        let mut queries = dead_letters::history_queries(tx, &ids);
+        queries.extend(dead_letters::state_queries(&ids));
+        tx.prefetch("read the dead letters", queries).await;
+    }
+
     letters.extend(fetch_letters(tx, unread).await?);
     check_letters(tx, planned, &letters).await?;
     waves::guard::check(tx, planned, &outbox_rows).await?;
@@ -139,10 +147,6 @@ async fn fetch_letters(
     }
 
     let ids = Vec::from_iter(unread.iter().map(|(.., id)| *id));
-    let mut queries = dead_letters::history_queries(tx, &ids);
-    queries.extend(dead_letters::state_queries(&ids));
-    tx.prefetch("read the dead letters", queries).await;
-
     let mut matches = dead_letters::resolve_ids(tx, &ids).await?;
     let with_letter = |(index, route, id)| {
         let resolved = matches.remove(&id)?.resolved.pop()?;
