@@ -58,8 +58,14 @@ pub(super) fn run(
             preview_change(&mut fleet, invocation, typed)
         }
         _ => {
-            let outline = merged_report(invocation.command)
-                .ok_or_else(|| fleet.unsupported_error(invocation.command.path()))?;
+            let outline = match args {
+                TopLevelCommand::Dlq(dlq::DlqCommand::List(list)) if list.work => {
+                    Some(dlq::list::with_work::KIND.outline())
+                }
+                _ => merged_report(invocation.command),
+            };
+            let outline =
+                outline.ok_or_else(|| fleet.unsupported_error(invocation.command.path()))?;
             fleet.run_read_only(outline, async |context| {
                 Ok(ParsedCommand::from_argv(&argv)?.run(context).await?.status)
             })

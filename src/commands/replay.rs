@@ -1,4 +1,4 @@
-//! `whizbang replay`: requeues dead letters in their work tables.
+//! `whizbang replay`: requeues dead letters in their work tables, or delivers stored events again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,12 +7,12 @@ use uuid::Uuid;
 
 use crate::changes::engine::declined::MAX_SUGGESTED_IDS;
 use crate::changes::selection::SelectionArgs;
+use crate::changes::verbs::redeliver::RedeliverVerb;
 use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb, WavesFlag, warn_about_left_behind};
 use crate::changes::{self, Verb};
-use crate::commands::operation::watch::OperationWatchArgs;
+use crate::commands::operation::watch::run_and_follow;
 use crate::commands::operation::waves::{note_all_left, send_abandoned};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::runbook::worst_exit_status;
 use crate::domain::status_filter::StatusFilter;
 use crate::domain::tables::SourceTable;
 use crate::error::{Error, ExitStatus, Result};
@@ -21,6 +21,18 @@ use crate::flags::reason::ChangeArgs;
 use crate::flags::suggested_filter::{FilterFlag, SuggestedFilter};
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
+
+/// The flags that only make sense for dead letters.
+const NOT_FOR_EVENTS: [&str; 8] = [
+    "reserve",
+    "resend",
+    "supersede_older",
+    "max_incarnations",
+    "at_tail",
+    "restore_priority",
+    "reset_observations",
+    "no_waves",
+];
 
 // The ids may be those of dead letters or of their messages.
 #[derive(Args, Clone, Debug)]
@@ -34,6 +46,10 @@ pub struct ReplayArgs {
     /// Wait until each message has left its queue or failed again, then report the results
     #[arg(long, help_heading = "Replay", conflicts_with_all = ["plan_only", "dry_run"])]
     follow: bool,
+    /// Deliver stored events to all their receptors again, instead of replaying dead letters (only
+    /// by id)
+    #[arg(long, help_heading = "Replay", conflicts_with_all = NOT_FOR_EVENTS)]
+    redeliver: bool,
     #[command(flatten)]
     options: ReplayOptions,
     #[command(flatten)]
@@ -43,7 +59,31 @@ pub struct ReplayArgs {
 }
 
 impl ReplayArgs {
-    pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
+        run_and_follow(context, self.follow, async |context| {
+            if self.redeliver {
+                self.redeliver_events(context).await
+            } else {
+                self.replay_dead_letters(context).await
+            }
+        })
+        .await
+    }
+
+    async fn redeliver_events(self, context: &mut Context<'_>) -> Result<Conclusion> {
+        if self.selection.ids.is_empty() || self.selection.has_filter() {
+            return Err(Error::usage("`--redeliver` works only with ids").hint(
+                "the receptors that had succeeded run again too, so take the ids from the \
+                 service's log",
+            ));
+        }
+
+        let guard = self.options.overrides.handover.rerun;
+        let verb = RedeliverVerb { guard };
+        self.selection.run(context, &verb, &self.change).await
+    }
+
+    async fn replay_dead_letters(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         if self.options.overrides.resend && self.selection.ids.is_empty() {
             return Err(Error::usage("`--resend` works only with ids")
                 .hint("find out from the receiver which messages are missing, and name those"));
@@ -58,15 +98,6 @@ impl ReplayArgs {
             ..self.options.including_outage()
         };
         let mut replay = ReplayVerb::new(options, &context.settings)?;
-
-        if self.follow && !context.console.layout().is_human_readable() {
-            return Err(
-                Error::usage("`--follow` has no machine-readable output").hint(format!(
-                    "in scripts, use {} with the `operation_id` from the output",
-                    command!("operation watch OPERATION_ID")
-                )),
-            );
-        }
 
         let filter = self.selection.suggested_filter();
         let bulk = self.selection.bulk.clone();
@@ -97,23 +128,6 @@ impl ReplayArgs {
         }
         let is_sample = conclusion.preview_counts.is_some_and(|it| it.is_estimated);
         warn_about_retries(context, &replay.retried_anyway.take(), is_sample, filter);
-
-        if self.follow
-            && let Some(operation) = conclusion.operation_id
-        {
-            context
-                .console
-                .withdraw_suggestion(&command!("operation watch {operation}"));
-            // The messages have run by the time that this would be printed.
-            context
-                .console
-                .withdraw_suggestion(&command!("undo {operation}"));
-            let watch_status = OperationWatchArgs::until_first_attempt(operation)
-                .run(context)
-                .await?;
-            conclusion.status = worst_exit_status([conclusion.status, watch_status]);
-        }
-
         Ok(conclusion)
     }
 }

@@ -5,9 +5,10 @@
 
 use super::dead_letter_status::DeadLetterStatus;
 use super::error_activity::ErrorActivity;
-use super::error_text::is_lasting_rejection;
+use super::error_text::{SEARCH_PATH_ADVICE, is_lasting_rejection, is_rewind_without_search_path};
 use super::judgement::ErrorCause;
 use super::objection::{Objection, ObjectionCode};
+use super::rebuild::BEHIND_CURSORS;
 
 #[derive(Clone, Copy, Debug)]
 pub struct LetterSituation {
@@ -27,6 +28,10 @@ pub enum Hazard {
     HasProbablyRun,
     SagaCompensated,
     SagaClosed,
+    /// A projection's rewind can't find the service's tables, so its stream is frozen.
+    RewindFails,
+    /// The projection has applied newer events.
+    BehindCursor,
     /// No flag would allow a replay.
     Impossible,
     RunsOnlyOnce,
@@ -60,6 +65,7 @@ impl Hazard {
             Self::Detached
                 | Self::BackInQueue
                 | Self::HasProbablyRun
+                | Self::RewindFails
                 | Self::PublishesRejected
                 | Self::ReceptorsSkipped
                 | Self::DamagedByRetry
@@ -68,6 +74,9 @@ impl Hazard {
 
     /// The hazard that an error's text shows, without a preview.
     pub fn of_error(error: &str) -> Option<Self> {
+        if is_rewind_without_search_path(error) {
+            return Some(Self::RewindFails);
+        }
         is_lasting_rejection(error).then_some(Self::PublishesRejected)
     }
 
@@ -77,6 +86,9 @@ impl Hazard {
             ObjectionCode::AlreadyBack => Self::BackInQueue,
             ObjectionCode::RanSince | ObjectionCode::AlreadyHandled => Self::HasProbablyRun,
             ObjectionCode::SagaClosed | ObjectionCode::SagaUnknown => Self::SagaClosed,
+            ObjectionCode::OutOfOrder if objection.about_many == BEHIND_CURSORS => {
+                Self::BehindCursor
+            }
             ObjectionCode::AtMostOnce => Self::RunsOnlyOnce,
             ObjectionCode::PublishesRejected => Self::PublishesRejected,
             ObjectionCode::ReceptorsSkipped => Self::ReceptorsSkipped,
@@ -96,6 +108,8 @@ pub enum LetterAction {
     Preview,
     /// Find out whether the receivers accept a late message, and then replay it.
     DecideOnOrder,
+    /// Have the projection apply the whole stream again.
+    Rebuild,
     Hold {
         until: &'static str,
     },
@@ -177,7 +191,7 @@ const fn give_up(condition: &'static str) -> LetterAction {
 
 /// Returns `None` if there is no hazard, or if the error matters more.
 fn advise_on_hazard(situation: LetterSituation) -> Option<LetterAdvice> {
-    use LetterAction::{DecideOnOrder, Inspect, Preview};
+    use LetterAction::{DecideOnOrder, Inspect, Preview, Rebuild};
 
     let cause = situation.cause;
     let may_succeed = situation.activity.favors_replay(cause);
@@ -196,6 +210,15 @@ fn advise_on_hazard(situation: LetterSituation) -> Option<LetterAdvice> {
         Hazard::SagaClosed if may_succeed || cause != ErrorCause::NeedsAFix => (
             "Check the saga first. A replay could repeat a refund, or redo a step that was undone.",
             vec![Inspect, Preview, HOLD_FOR_NOW],
+        ),
+        Hazard::RewindFails => (SEARCH_PATH_ADVICE, vec![Rebuild, Inspect]),
+        Hazard::BehindCursor if may_succeed => (
+            "The projection has moved on, so rebuild the stream instead of replaying.",
+            vec![Rebuild, Inspect],
+        ),
+        Hazard::BehindCursor => (
+            "The projection has moved on, so rebuild the stream once the error is fixed.",
+            vec![Rebuild, Inspect],
         ),
         Hazard::Impossible => ("A replay isn't possible.", vec![Inspect, HOLD_FOR_NOW]),
         Hazard::RunsOnlyOnce => (
@@ -286,6 +309,7 @@ mod tests {
             LetterAction::Try => "try",
             LetterAction::Preview => "preview",
             LetterAction::DecideOnOrder => "decide",
+            LetterAction::Rebuild => "rebuild",
             LetterAction::Hold { .. } => "hold",
             LetterAction::GiveUp { .. } => "give-up",
             LetterAction::Inspect => "inspect",
@@ -336,6 +360,9 @@ mod tests {
             // It may be a refund that is still owed.
             (NeedsDecision, Transient, SagaClosed, "inspect preview hold"),
             (NeedsDecision, NeedsAFix, SagaClosed, "hold inspect"),
+            (NeedsDecision, NeedsAFix, BehindCursor, "rebuild inspect"),
+            (OnHold, Transient, BehindCursor, "inspect rebuild"),
+            (WillBeRetried, NeedsAFix, RewindFails, "rebuild inspect"),
             (NeedsDecision, Transient, Refused, "preview hold"),
             (NeedsDecision, Unknown, Refused, "inspect preview hold"),
             // Another service may be able to replay it.

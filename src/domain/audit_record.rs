@@ -71,6 +71,13 @@ pub struct EditRecord<'a> {
     pub event_data: Value,
 }
 
+/// A stream that the service was asked to rebuild.
+#[derive(Serialize)]
+pub struct RebuildRecord<'a> {
+    /// The service's run for each projection.
+    pub runs: BTreeMap<&'a str, Uuid>,
+}
+
 /// A work row that was moved to the dead letters.
 #[derive(Serialize)]
 pub struct PromoteRecord<'a> {

@@ -31,6 +31,10 @@ pub enum ChangeAction {
     SetAside,
     /// Puts a dead letter's message back into its work table.
     Replay,
+    /// Puts a stored event into the inbox again.
+    Redeliver,
+    /// Asks the service to apply a stream to its projections again.
+    Rebuild,
     /// Keeps a dead letter from the service's own recovery.
     Hold,
     /// Allows the service to recover a dead letter automatically again.
@@ -89,6 +93,8 @@ pub enum ChangeAction {
 pub enum MessageEffect {
     /// It puts a dead letter's message into its queue.
     Requeues,
+    /// It queues a message again that has already run.
+    Repeats,
     /// It gives a queued message its earlier schedule back.
     Resumes,
     /// It lets a worker claim a queued message, now or at a given time.
@@ -116,6 +122,7 @@ impl ChangeAction {
     pub const fn effect(self) -> MessageEffect {
         match self {
             Self::Replay | Self::Edit => MessageEffect::Requeues,
+            Self::Redeliver => MessageEffect::Repeats,
             Self::Unpark => MessageEffect::Resumes,
             Self::Retry | Self::Release => MessageEffect::MakesDue,
             Self::Unhold | Self::RetryByService | Self::Sweep | Self::ReleaseCohort => {
@@ -126,6 +133,7 @@ impl ChangeAction {
             Self::Promote => MessageEffect::FreesFollowers,
             Self::Park | Self::Hold => MessageEffect::Postpones,
             Self::SetAside
+            | Self::Rebuild
             | Self::GiveUp
             | Self::Note
             | Self::Purge
@@ -153,8 +161,8 @@ impl ChangeAction {
 
     /// Whether it makes its own messages run, so that there are outcomes to watch.
     pub const fn runs_messages(self) -> bool {
-        use MessageEffect::{MakesDue, Requeues, Resumes};
-        matches!(self.effect(), Requeues | Resumes | MakesDue)
+        use MessageEffect::{MakesDue, Repeats, Requeues, Resumes};
+        matches!(self.effect(), Requeues | Repeats | Resumes | MakesDue)
     }
 
     /// Whether it takes messages out of the dead letters, now or through the service. The SQL macro
@@ -170,6 +178,8 @@ impl ChangeAction {
         !matches!(
             self,
             Self::Purge
+                | Self::Redeliver
+                | Self::Rebuild
                 | Self::SetAside
                 | Self::Erase
                 | Self::Restore

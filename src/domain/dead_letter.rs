@@ -11,7 +11,7 @@ use crate::base::instant::Instant;
 use crate::domain::recorded::Recorded;
 
 /// What a retry that has been due for a day shows, as a clause.
-pub const RECOVERY_IS_BEHIND: &str = "the service's recovery is off or too slow";
+pub const RECOVERY_IS_BEHIND: &str = "the service's recovery is off, or the service is never idle";
 
 /// The generation of a promoted message if nothing shows that of the service.
 pub const PLACEHOLDER_GENERATION: &str = "unknown";
@@ -73,7 +73,7 @@ pub struct DeadLetter {
     /// The dead letter that took this one's place, after the message was requeued and failed again.
     /// It may have been deleted since.
     pub replaced_by: Option<Uuid>,
-    /// Since when the service's retry has been due, if that is more than a day (facts §22.2).
+    /// Since when the service's retry has been due, if that is more than two hours (facts §22.2).
     pub overdue_since: Option<Instant>,
     /// The service's own fingerprint of the error.
     pub error_fingerprint: Option<String>,

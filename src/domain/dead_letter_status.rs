@@ -108,7 +108,7 @@ impl DeadLetterStatus {
 pub struct DeadLetterTotals {
     pub needs_decision: u64,
     pub will_be_retried: u64,
-    /// Those of `will_be_retried` that have been due for more than a day.
+    /// Those of `will_be_retried` that have been due for more than two hours.
     pub overdue: u64,
     pub on_hold: u64,
     pub promoted: u64,
@@ -155,7 +155,7 @@ impl DeadLetterTotals {
     pub fn describe_overdue(self) -> Option<String> {
         let retries = counted(self.overdue, "retry has", "retries have");
         (self.overdue > 0)
-            .then(|| format!("{retries} been due for over a day, so {RECOVERY_IS_BEHIND}."))
+            .then(|| format!("{retries} been due for over two hours, so {RECOVERY_IS_BEHIND}."))
     }
 
     fn describe_parts(self) -> String {

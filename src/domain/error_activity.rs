@@ -158,7 +158,10 @@ impl LaterRuns {
                 "was handed to its receptors",
                 "have since been handed to their receptors",
             ),
-            Some(WorkTable::Perspective) => ("was applied", "have since been applied"),
+            Some(WorkTable::Perspective) => (
+                "was handed to its projection",
+                "have since been handed to their projections",
+            ),
             None => ("left its queue", "have since left their queues"),
         };
         let subject = self.count.to_subject();

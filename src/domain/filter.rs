@@ -185,6 +185,16 @@ impl DeadLetterFilter {
         self
     }
 
+    /// The same conditions on queued messages, or `None` if only the broker's are selected.
+    pub fn to_work_filter(&self) -> Option<WorkFilter> {
+        let tables = Vec::from_iter(self.tables.iter().filter_map(|table| table.work_table()));
+        (self.tables.is_empty() || !tables.is_empty()).then(|| WorkFilter {
+            messages: self.messages.clone(),
+            tables,
+            ..WorkFilter::default()
+        })
+    }
+
     /// Whether there is a condition that the database can check.
     pub fn has_sql_conditions(&self) -> bool {
         !self.tables.is_empty()
@@ -207,6 +217,8 @@ pub struct WorkFilter {
     pub has_failed: bool,
     /// Only the poison candidates.
     pub poison_threshold: Option<PoisonThreshold>,
+    /// The messages that need no minimum of attempts, because they may be crashing the service.
+    pub crash_suspects: Vec<Uuid>,
     /// Whether it names a number of attempts that may be zero, or messages by their contents.
     pub asks_for_unattempted: bool,
 }

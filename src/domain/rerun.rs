@@ -55,6 +55,8 @@ pub enum RerunRoute {
 pub enum MessageSource<'a> {
     DeadLetter(Uuid),
     WorkRow(WorkTable, Uuid),
+    /// A received event that is only in the event store.
+    StoredEvent(Uuid),
     /// A dead letter in the JSON of an export, which the service doesn't have yet.
     Exported {
         id: Uuid,
@@ -63,10 +65,13 @@ pub enum MessageSource<'a> {
 }
 
 impl MessageSource<'_> {
-    /// The id of the dead letter or work row.
+    /// The id of the dead letter, work row or event.
     pub fn id(self) -> Uuid {
         match self {
-            Self::DeadLetter(id) | Self::WorkRow(_, id) | Self::Exported { id, .. } => id,
+            Self::DeadLetter(id)
+            | Self::WorkRow(_, id)
+            | Self::StoredEvent(id)
+            | Self::Exported { id, .. } => id,
         }
     }
 }
@@ -197,6 +202,15 @@ impl LikelyLoss {
     /// it is rarely right.
     pub fn objection(self, source: MessageSource<'_>) -> Objection {
         match self {
+            Self::Receptors if matches!(source, MessageSource::StoredEvent(_)) => {
+                let one = "An instance that may have handled it is still running, and would skip \
+                           its receptors. Deploy the fix, or restart every instance.";
+                let many = "Instances that are still running would skip their receptors, so \
+                            deploy the fix or restart the service first.";
+                Objection::unless(ALLOW_LOSSY, ObjectionCode::ReceptorsSkipped, one)
+                    .with_plural(many)
+                    .with_suggestion(None)
+            }
             Self::Receptors => {
                 let (state, stop) = match source {
                     MessageSource::WorkRow(_, id) => ("parked", command!("park {id}")),

@@ -50,7 +50,7 @@ pub struct MessageFilterArgs {
     #[arg(long = "destination", value_name = "GLOB")]
     destinations: Vec<Glob>,
     /// Projection name; supports * and ? wildcards
-    #[arg(long = "perspective", value_name = "GLOB")]
+    #[arg(long = "perspective", alias = "projection", value_name = "GLOB")]
     perspectives: Vec<Glob>,
     /// Stream id
     #[arg(long = "stream", value_name = "ID", value_parser = parse_uuid)]
@@ -492,6 +492,7 @@ impl WorkFilterArgs {
         let admits_zero = messages.attempts.min.unwrap_or(0) <= 0;
         Ok(WorkFilter {
             poison_threshold: None,
+            crash_suspects: Vec::new(),
             asks_for_unattempted: has_where || messages.has_attempt_conditions() && admits_zero,
             messages,
             tables: self.tables,

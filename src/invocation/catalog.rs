@@ -155,6 +155,9 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
             changes(CommandId::StreamPark).requestable(),
             changes(CommandId::StreamUnpark).requestable(),
             changes(CommandId::StreamSetAside).requestable(),
+            changes(CommandId::StreamRebuild)
+                .with_ids(OPERATIONS_AND_MESSAGES)
+                .requestable(),
             changes(CommandId::StreamErase).requestable(),
             reads(CommandId::MessageShow).with_ids(OPERATIONS_AND_MESSAGES),
             reads(CommandId::MessageReport).with_ids(OPERATIONS_AND_MESSAGES),

@@ -21,6 +21,8 @@ pub enum CommandId {
     StreamUnpark,
     #[strum(serialize = "stream set-aside")]
     StreamSetAside,
+    #[strum(serialize = "stream rebuild")]
+    StreamRebuild,
     #[strum(serialize = "stream erase")]
     StreamErase,
     #[strum(serialize = "message show")]

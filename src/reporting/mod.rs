@@ -7,6 +7,7 @@ pub mod error_excerpt;
 pub mod histogram;
 pub mod lanes;
 pub mod listing;
+pub mod message_fields;
 pub mod other_ids;
 pub mod outcome_links;
 pub mod partial_reads;

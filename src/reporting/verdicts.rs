@@ -121,7 +121,7 @@ pub const CAUSE: Column = Column::new(
 .wide_only()
 .requires_lookup(ColumnLookup::Verdict);
 
-/// [`CAUSE`] for the reports whose `cause` is why a row waits.
+/// [`CAUSE`] for the diagnosis of a stream, whose `cause` is why a row waits.
 pub const ERROR_CAUSE: Column = CAUSE.showing("error_cause");
 
 /// This is a column of its own because running out of attempts does not change the verdict.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::activity;
 use crate::domain::invariant::RepairPolicy;
+use crate::domain::rerun::ALLOW_UNKNOWN_ORDER;
 use crate::domain::saga::activity::{SagaActivity, SagaMessage, SagaMessageState};
 use crate::domain::saga::need::{NeedKind, SagaNeed};
 use crate::domain::saga::probed::ProbedSaga;
@@ -202,6 +203,11 @@ pub fn suggest_step(
     need: &SagaNeed,
     policy: Option<RepairPolicy>,
 ) -> Option<NextStep> {
+    // A tick only looks at the saga as it is then, so its order doesn't matter.
+    if let Some(tick) = need.message_id().filter(|_| need.is_for_dead_tick()) {
+        let replay = command!("replay {tick} {ALLOW_UNKNOWN_ORDER} --follow");
+        return Some(NextStep::new(&replay, "replay the tick, which may be late"));
+    }
     if let Some((command, purpose)) = command_for_message(need) {
         return Some(NextStep::new(&command, purpose));
     }

@@ -479,7 +479,8 @@ async fn an_operator_who_owns_the_audit_log_is_reported(db: TestDatabase) {
     };
     db.execute(&format!(
         "DROP SCHEMA whizbang_operator CASCADE; GRANT CREATE ON DATABASE {} TO {role};
-         GRANT USAGE ON SCHEMA {SCHEMA} TO {role}",
+         GRANT USAGE ON SCHEMA {SCHEMA} TO {role};
+         CREATE SCHEMA whizbang_operator AUTHORIZATION {role}",
         db.name()
     ))
     .await;

@@ -300,12 +300,14 @@ fn only_the_store_asks_what_the_catalog_has() {
 }
 
 /// The only statements that change rows in the service's tables.
-const CHANGES: [&str; 12] = [
+const CHANGES: [&str; 14] = [
     "service/writes/progress/write.sql",
     "service/writes/purges::ERASE",
     "service/writes/purges::ERASE_OLD_COPIES",
+    "service/writes/rebuilds::DELETE_SNAPSHOTS",
     "service/writes/recovery/keep_out_of_scan.sql",
     "service/writes/recovery::END_HOLDS",
+    "service/writes/redelivery::FORGET",
     "service/writes/rows/insert.sql",
     "service/writes/rows/insert_inbox.sql",
     "service/writes/rows/update.sql",
@@ -383,11 +385,12 @@ fn only_listed_statements_change_or_lock_rows_of_the_service() {
 }
 
 /// The statements that lock or write rows of a work table, or take the image of whole rows.
-const ON_THE_REAL_WORK_TABLES: [&str; 8] = [
+const ON_THE_REAL_WORK_TABLES: [&str; 9] = [
     "operator/images/inbox.sql",
     // These two choose the order of the join that the shape leaves to the planner.
     "service/messages/search/inbox.sql",
     "service/messages/search/scheduled_inbox.sql",
+    "service/writes/redelivery::FORGET",
     "service/writes/result_check/inbox_split.sql",
     "service/writes/rows/insert_inbox.sql",
     "service/writes/rows/lock_inbox.sql",

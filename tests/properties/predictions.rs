@@ -3,8 +3,7 @@
 //!
 //! It generates outages, parks, timers, deploys and dead instances, waits until the default
 //! thresholds have passed, and asks. Then the service runs on, without an operator or a new fault.
-//! "Nothing needs attention" means that everything due or backing off runs, and "stuck" means that
-//! it doesn't.
+//! The all-clear means that everything due or backing off runs, and "stuck" means that it doesn't.
 
 use std::collections::BTreeSet;
 
@@ -227,9 +226,12 @@ impl Model<'_> {
         }
 
         // Nobody has checked the invariants, which the overview counts as unknown.
-        let is_all_clear = ["Nothing needs attention", "No problems were found"]
-            .iter()
-            .any(|all_clear| overview.contains(all_clear))
+        let is_all_clear = [
+            "No message is stuck or needs a decision",
+            "No problems were found",
+        ]
+        .iter()
+        .any(|all_clear| overview.contains(all_clear))
             || self.whizbang("check").status == EXIT_OK;
         let mut predictions = Predictions {
             is_all_clear,

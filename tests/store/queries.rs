@@ -171,7 +171,7 @@ async fn every_query_prepares_on_every_era_that_has_what_it_needs() {
                  CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters)"
             ))
             .await;
-            db.execute(include_str!("../fixtures/bulk_runs.sql")).await;
+            db.execute(include_str!("../fixtures/rebuilds.sql")).await;
         }
 
         prepared.extend(prepare_all(&db).await);

@@ -114,7 +114,7 @@ pub fn print_follow_up(
     console.abbreviate(IdSpace::Operations, [operation]);
     let them = if tally.done == 1 { "it" } else { "them" };
     let (check, purpose) = match action {
-        action if action.runs_messages() => (
+        action if action.runs_messages() || action == ChangeAction::Rebuild => (
             command!("operation watch {operation}"),
             format!("see what happens to {them}"),
         ),

@@ -93,10 +93,15 @@ pub(super) fn check_layout(
 
 /// Lets a terminal abbreviate the ids of the items that are rows of the service.
 fn abbreviate_ids(console: &mut Console, action: ChangeAction, outcomes: &[ItemOutcome]) {
-    // These changes remove their rows, or are about rows that don't exist yet.
+    // These changes remove their rows, or are about something that no search for a short id finds.
     if matches!(
         action,
-        ChangeAction::Purge | ChangeAction::Erase | ChangeAction::Import | ChangeAction::Restore
+        ChangeAction::Purge
+            | ChangeAction::Erase
+            | ChangeAction::Import
+            | ChangeAction::Restore
+            | ChangeAction::Rebuild
+            | ChangeAction::Redeliver
     ) {
         return;
     }

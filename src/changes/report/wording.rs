@@ -25,6 +25,7 @@ pub struct ActionWording {
 
 const MESSAGE: &str = "message";
 const DEAD_LETTER: &str = "dead letter";
+const EVENT: &str = "event";
 const SAGA: &str = "saga";
 
 impl ActionWording {
@@ -68,7 +69,7 @@ impl ActionWording {
     }
 
     pub fn is_about_messages(self) -> bool {
-        self.noun == MESSAGE || self.noun == DEAD_LETTER
+        [MESSAGE, DEAD_LETTER, EVENT].contains(&self.noun)
     }
 
     const fn ending(self, ending: &'static str) -> Self {
@@ -128,6 +129,12 @@ impl ActionWording {
                 .logged("Release", "Released", "lease"),
             Action::SetAside => Self::new(SET_ASIDE, SET_ASIDE, MESSAGE).titled("set aside"),
             Action::Replay => Self::new("Replay", "Replayed", DEAD_LETTER).totalled("replayed"),
+            Action::Redeliver => {
+                Self::new("Redeliver", "Redelivered", EVENT).totalled("redelivered")
+            }
+            Action::Rebuild => Self::new("Rebuild", "Asked the service to rebuild", "stream")
+                .totalled("queued")
+                .labelled("rebuild of"),
             Action::Hold => Self::new("Put", "Put", DEAD_LETTER)
                 .ending(" on hold")
                 .totalled("held")

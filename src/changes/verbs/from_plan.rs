@@ -14,6 +14,8 @@ use super::dead_letters::sweep::SweepVerb;
 use super::dead_letters::unhold::UnholdVerb;
 use super::dead_letters::{NoteAuthor, release_cohort, retry_by_service};
 use super::erase_stream::EraseStreamVerb;
+use super::rebuild::RebuildVerb;
+use super::redeliver::RedeliverVerb;
 use super::resolve_finding::ResolveFindingVerb;
 use super::work_rows::park::{ParkOptions, ParkVerb, ResetFlag};
 use super::work_rows::promote::PromoteVerb;
@@ -23,7 +25,9 @@ use super::work_rows::unpark::UnparkVerb;
 use super::{import, replay, undo};
 use crate::changes::ConfiguredGuards;
 use crate::changes::engine::any_verb::AnyVerb;
-use crate::changes::verbs::guards::flags::{DispositionGuard, HandoverGuard, OwnerGuard};
+use crate::changes::verbs::guards::flags::{
+    DispositionGuard, HandoverGuard, OwnerGuard, RerunGuard,
+};
 use crate::changes::verbs::work_rows::WorkRowGuardArgs;
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::verbs::work_rows::trial::Trial;
@@ -55,6 +59,10 @@ pub async fn from_plan(
 
     Ok(match spec.action {
         ChangeAction::Replay => Box::new(replay::from_plan(parameters, &context.settings)?),
+        ChangeAction::Redeliver => Box::new(RedeliverVerb {
+            guard: RerunGuard::from_recorded(parameters),
+        }),
+        ChangeAction::Rebuild => Box::new(parse_options::<RebuildVerb>(parameters)?),
         ChangeAction::SetAside => Box::new(SetAsideVerb::new()),
         ChangeAction::Erase => Box::new(EraseStreamVerb),
         ChangeAction::Import => Box::new(import::from_plan(parameters, author, context).await?),

@@ -9,6 +9,8 @@ pub mod erase_stream;
 mod from_plan;
 pub mod guards;
 pub mod import;
+pub mod rebuild;
+pub mod redeliver;
 pub mod replay;
 pub mod resolve_finding;
 pub mod undo;

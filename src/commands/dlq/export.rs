@@ -21,7 +21,6 @@ use crate::output::terminal::AtomicFile;
 use crate::reporting::view_log::{self};
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::dead_letters;
 use crate::store::service::dead_letters::copies::{self, CopyFormat, ExportCursor};
 use crate::store::service::filters::verdict_filter::AdmittedRows;
 
@@ -264,39 +263,14 @@ struct ExportRequest {
 
 async fn resolve_ids(context: &mut Context<'_>, ids: &IdArgs) -> Result<ExportRequest> {
     let ids = ids.read(context.console)?;
-    let matches_by_id = context
-        .store
-        .read(async |tx| dead_letters::resolve_ids(tx, &ids).await)
-        .await?;
+    let read = async |tx: &mut ReadTx<'_>| copies::find_named(tx, &ids).await;
+    let (letters, messages): (Vec<_>, Vec<_>) = context.store.read(read).await?.into_iter().unzip();
 
-    let unknown_ids = ids
-        .iter()
-        .filter(|id| !matches_by_id.contains_key(id))
-        .map(Uuid::to_string)
-        .collect();
-
-    let mut dead_letter_ids = Vec::new();
-    let mut viewed_ids = BTreeSet::new();
-    for matches in matches_by_id.into_values() {
-        dead_letter_ids.extend(
-            matches
-                .unreadable
-                .iter()
-                .map(|letter| letter.dead_letter_id),
-        );
-        dead_letter_ids.extend(
-            matches
-                .resolved
-                .iter()
-                .map(|found| found.letter.dead_letter_id),
-        );
-        viewed_ids.extend(matches.resolved.iter().map(|found| found.letter.source_id));
-    }
-
-    viewed_ids.extend(&dead_letter_ids);
+    let viewed_ids = BTreeSet::from_iter(letters.iter().copied().chain(messages));
+    let unknown_ids = ids.iter().filter(|id| !viewed_ids.contains(id));
     Ok(ExportRequest {
-        only_ids: Some(dead_letter_ids),
-        unknown_ids,
+        only_ids: Some(letters),
+        unknown_ids: unknown_ids.map(Uuid::to_string).collect(),
         selection: json!({"ids": viewed_ids}),
     })
 }

@@ -61,7 +61,7 @@ pub(super) enum GroupKind {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum HitState {
     DeadLetter(DeadLetterStatus),
-    /// A dead letter whose retry has been due for more than a day.
+    /// A dead letter whose retry has been due for more than two hours.
     Overdue,
     /// A dead letter that the service closed without running it.
     NeverRan,

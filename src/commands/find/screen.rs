@@ -12,6 +12,7 @@ use crate::base::text::counted;
 use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::filter::SHORTENED_ERRORS_HINT;
+use crate::domain::outcome::THROWN_ONLY_IN_LOG;
 use crate::domain::text_search::ContentSearch;
 use crate::domain::work_row::WorkState;
 use crate::invocation::suggest::command;
@@ -42,7 +43,13 @@ pub(super) fn draw(
     let mut screen = Screen::default();
     match verdict {
         Some(verdict) => screen.append(verdict).gap().line(count),
-        None => screen.append(Screen::with_headline(count)),
+        None => {
+            let is_finished =
+                |line: &Line| matches!(line.group.kind, GroupKind::Rows(SearchPlace::Events, _));
+            let caveat = !lines.is_empty() && lines.iter().all(is_finished);
+            screen.append(Screen::with_headline(count));
+            screen.lines(caveat.then_some(THROWN_ONLY_IN_LOG))
+        }
     };
     if lines.is_empty() {
         screen.line(Text::muted(describe_extents(extents)));

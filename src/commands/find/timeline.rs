@@ -13,6 +13,7 @@ use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::diagnosis::describe_queue;
+use crate::domain::outcome::THROWN_ONLY_IN_LOG;
 use crate::domain::work_row::WorkState;
 use crate::output::format::{Entry, Layout, Screen, Text, Tone, short_type};
 use crate::reporting::error_cells::short_headline;
@@ -115,6 +116,7 @@ impl<'l> Timeline<'l> {
         ];
         let reasons = Vec::from_iter(reasons.into_iter().flatten());
 
+        let mut caveat = None;
         let verdict = if !reasons.is_empty() {
             let needs_person = self.0.iter().any(Moment::needs_person);
             let state = if needs_person { "stuck" } else { "held up" };
@@ -145,10 +147,12 @@ impl<'l> Timeline<'l> {
         } else if let Some(queued) = count(is_queued, "queued message", "queued messages") {
             format!("{subject} has {queued}, and none is failing.")
         } else {
+            caveat = Some(THROWN_ONLY_IN_LOG);
             format!("{subject} has no queued or failed messages in this service.")
         };
 
         let mut screen = Screen::with_headline(verdict);
+        screen.lines(caveat);
         let error = self.main_error();
         screen.indented(|reason| {
             reason.lines(error.map(|error| Text::data(error).one_line()));

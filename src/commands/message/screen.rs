@@ -9,6 +9,7 @@ use crate::domain::dead_letter_status::{DeadLetterStatus, WEAK_HOLD};
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::error_text::describe_earlier_loss;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
+use crate::domain::outcome::THROWN_ONLY_IN_LOG;
 use crate::domain::recovery_policy::AT_NEXT_SCAN;
 use crate::domain::trace::{MessageTrace, QueueOutlook, TimelineEntry, TimelineRemark};
 use crate::domain::work_row::WorkRow;
@@ -264,6 +265,7 @@ fn draw_absence(name: &str, trace: &MessageTrace) -> Screen {
         screen.lines(purge.message.clone());
     } else if trace.is_found() {
         screen.line("The service deletes a message from its queue once it is processed.");
+        screen.line(THROWN_ONLY_IN_LOG);
     }
     screen
 }

@@ -1,5 +1,7 @@
 //! `whizbang message show`: shows where a message is, with a timeline of what happened to it.
 
+use std::collections::BTreeMap;
+
 use clap::Args;
 use uuid::Uuid;
 
@@ -9,19 +11,22 @@ use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::domain::change::ChangeAction;
 use crate::domain::correlation::Correlation;
+use crate::domain::diagnosis::LaneAction;
+use crate::domain::filter::MessageFilter;
 use crate::domain::redact::RawErrors;
 use crate::domain::tables::WorkTable;
-use crate::domain::trace::{MessageTrace, TimelineEntry};
+use crate::domain::trace::{MessageTrace, StoredEvent, TimelineEntry};
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, lookup_status};
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Field, InService, NestedRows, ReportKind, ReportShape, Screen, Summary, fields,
-    short_type,
+    Cell, ColumnLookup, Field, InService, NestedRows, NextStep, PayloadSource, ReportKind,
+    ReportShape, Screen, Summary, fields, short_type,
 };
 use crate::reporting::answer::show_answer;
 use crate::reporting::error_cells::field_text;
+use crate::reporting::lanes::{fetch_lane_of, to_next_step};
 use crate::reporting::other_ids;
 use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
 use crate::reporting::view_log::ViewedMessages;
@@ -29,7 +34,7 @@ use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::damage;
 use crate::store::service::messages::bodies::StoredBody;
-use crate::store::service::messages::{self, FoundBody, journey};
+use crate::store::service::messages::{self, FoundBody, journey, stored_events};
 use crate::store::service::streams::{self, delays};
 use crate::store::service::work_rows::parks;
 
@@ -65,6 +70,18 @@ impl MessageShowArgs {
         let payload = self.payload.formatter(context)?;
         let _raw_errors = self.payload.raw.then(RawErrors::show);
 
+        let columns = context.console.layout().select_columns(&KIND)?;
+        let mut events = BTreeMap::new();
+        if !context.console.layout().shows_screen()
+            && !columns.needs(HISTORY)
+            && !context.console.layout().names_column("dead_letter_id")
+            && !context.store.scope().covers_several()
+            && payload.is_none()
+        {
+            let read = async |tx: &mut ReadTx<'_>| read_events_alone(tx, &input.ids).await;
+            events = context.store.read(read).await?;
+        }
+
         let mut warnings = describe_malformed(&input.malformed);
         let mut rows = Vec::new();
         let mut notes = Vec::new();
@@ -73,7 +90,13 @@ impl MessageShowArgs {
             let MessageSearch {
                 mut messages,
                 audit_only,
-            } = find_messages(context, id, payload.is_some()).await?;
+            } = match events.remove(&id) {
+                Some(event) => MessageSearch {
+                    messages: vec![event],
+                    audit_only: Vec::new(),
+                },
+                None => find_messages(context, id, payload.is_some()).await?,
+            };
             if messages.is_empty() {
                 match other_ids::explain_all(context, &[id]).await?.remove(&id) {
                     Some(other) => warnings.push(other),
@@ -93,7 +116,10 @@ impl MessageShowArgs {
         notes.dedup();
 
         let steps = match rows.as_slice() {
-            [only] => screen::next_steps(only),
+            [only] => match find_decisions(context, only).await {
+                Some(decisions) => decisions,
+                None => screen::next_steps(only),
+            },
             _ => Vec::new(),
         };
 
@@ -124,6 +150,51 @@ impl MessageShowArgs {
             !warnings.is_empty(),
         ))
     }
+}
+
+/// The decisions about a message that must run only once. `stream blocked` sends people here before
+/// those, so a link back to it would be a circle.
+async fn find_decisions(
+    context: &mut Context<'_>,
+    message: &InService<MessageDetails>,
+) -> Option<Vec<NextStep>> {
+    let mut rows = message.trace.work_rows.iter();
+    let row = rows.find(|row| row.at_most_once_schedule.is_some())?;
+    let (rules, reader) = (MessageFilter::default(), context.reader());
+    let read = async |tx: &mut ReadTx<'_>| fetch_lane_of(tx, row, &rules, &reader).await;
+    let lane = context
+        .store
+        .read_service(&message.service, read)
+        .await
+        .ok()??;
+
+    let (first, decisions) = lane.advice.steps.split_first()?;
+    (first.action == LaneAction::Inspect).then(|| decisions.iter().map(to_next_step).collect())
+}
+
+/// Reads stored events without their histories, which take several queries for each.
+async fn read_events_alone(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+) -> Result<BTreeMap<Uuid, TracedMessage>> {
+    let events = stored_events::fetch(tx, ids).await?;
+    let to_entry = |event: StoredEvent| {
+        let id = event.event_id;
+        let message = TracedMessage {
+            service: tx.capabilities().service.clone(),
+            dead_letter_home: tx.capabilities().dead_letter_schema().to_owned(),
+            trace: MessageTrace {
+                event: Some(event),
+                ..MessageTrace::new(id, tx.rules())
+            },
+            body: None,
+            full_error: None,
+            trace_url: None,
+            remarks: Vec::new(),
+        };
+        (id, message)
+    };
+    Ok(events.into_iter().map(to_entry).collect())
 }
 
 /// The warnings for arguments that are not ids.
@@ -469,6 +540,8 @@ const TIMELINE_COLUMNS: &[Field<TimelineEntry>] = &fields!(|entry| {
     [no_truncate] detail,
 });
 
+const HISTORY: ColumnLookup = ColumnLookup::MessageHistory;
+
 pub static KIND: ReportKind<InService<MessageDetails>> = ReportKind {
     name: "message",
     version: 1,
@@ -476,9 +549,12 @@ pub static KIND: ReportKind<InService<MessageDetails>> = ReportKind {
     columns: &fields!(|message| {
         InService::SERVICE,
         /// its type and where it is now
-        [table_only, headline] summary: message.summary(),
+        [table_only, headline, requires_lookup(HISTORY)] summary: message.summary(),
         /// the message (event_work_id of a perspective event)
-        message_id: message.trace.message_id,
+        [locates_payload(PayloadSource::Service)] message_id: message.trace.message_id,
+        /// its newest dead letter
+        [wide_only, locates_payload(PayloadSource::Service)]
+        dead_letter_id: message.trace.dead_letters.first().map(|it| it.letter.dead_letter_id),
         /// message type
         message_type: message.trace.message_type(),
         /// its stream
@@ -486,17 +562,17 @@ pub static KIND: ReportKind<InService<MessageDetails>> = ReportKind {
         /// the event that a perspective event refers to
         event_id: message.event_id(),
         /// description of where it is now
-        [wide_only] now: message.trace.locations().join("; "),
+        [wide_only, requires_lookup(HISTORY)] now: message.trace.locations().join("; "),
         /// description of what happens to it next
-        [leading, with_label("What's next")]
+        [leading, with_label("What's next"), requires_lookup(HISTORY)]
         next: message.trace.describe_outlook(message.now, &message.service),
         /// link to its trace; null without `trace_url` in the profile, or without a trace id
-        [with_label("Trace")] trace_url,
+        [with_label("Trace"), requires_lookup(HISTORY)] trace_url,
         /// its work rows, including projection rows if it is an event
-        [rows_of(&WORK_ROW_COLUMNS)]
+        [rows_of(&WORK_ROW_COLUMNS), requires_lookup(HISTORY)]
         work_rows: NestedRows::new(WORK_ROW_COLUMNS, &message.trace.work_rows),
         /// what happened and what is planned, oldest first
-        [rows_of(&TIMELINE_COLUMNS)]
+        [rows_of(&TIMELINE_COLUMNS), requires_lookup(HISTORY)]
         timeline: NestedRows::new(TIMELINE_COLUMNS, message.trace.timeline()),
         /// where the body was found; only with --payload or --raw
         body_from: message.body.as_ref().map(|body| body.place),

@@ -60,7 +60,6 @@ impl MigrateRunArgs {
             .map(|migration| migration.version)
             .collect();
 
-        warn_about_owner(context, &status);
         let installation = Installation::of(&status, stand_alone.as_ref());
         if let Some(installation) = &installation {
             change = change.screen(installation.draw_preview(self.change.dry_run));
@@ -180,18 +179,6 @@ impl Installation {
     }
 }
 
-/// The role that creates our schema owns the audit log, and can remove any approval rule.
-fn warn_about_owner(context: &mut Context<'_>, status: &MigrationStatus) {
-    if let Some(owner) = &status.service_owner
-        && !status.schema_exists
-    {
-        context.console.warn(&format!(
-            "this role would own the audit log, and could bypass approvals. If it is an on-call \
-             role, run this as {owner} instead, who owns the service's tables"
-        ));
-    }
-}
-
 /// Says so if the database has no service, because every other command would then fail.
 pub(super) fn note_missing_service(context: &mut Context<'_>, status: &MigrationStatus) {
     if !status.whizbang_tables.is_empty() {
@@ -207,7 +194,7 @@ pub(super) fn note_missing_service(context: &mut Context<'_>, status: &Migration
     }
 }
 
-/// Fails if `pending` differs from `--expect`, if this role can't alter our schema, or if the
+/// Fails if `pending` differs from `--expect`, if this role can't or shouldn't own our schema, or if the
 /// connection goes through a pooler.
 async fn check_preconditions(
     context: &mut Context<'_>,
@@ -217,6 +204,19 @@ async fn check_preconditions(
 ) -> Result<()> {
     check_expected(pending, expected)?;
 
+    if let Some(owner) = &status.service_owner
+        && !status.schema_exists
+    {
+        let message = format!(
+            "this role would own the audit log and could bypass approvals, although the \
+             service's tables belong to role {owner}"
+        );
+        let plan = command!("migrate plan");
+        return Err(Error::new(ExitStatus::Forbidden, message).hint(format!(
+            "connect as {owner}. To give the audit log a separate owner, which must not be an on-call \
+             role, have that owner apply the output of {plan}"
+        )));
+    }
     if let Some(owner) = &status.other_owner
         && status.pending().next().is_some()
     {

@@ -6,6 +6,7 @@ pub mod decide;
 pub mod describe;
 pub mod list;
 pub mod outcomes;
+pub mod rebuilds;
 mod remaining;
 pub mod screen;
 pub mod show;

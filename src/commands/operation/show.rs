@@ -52,17 +52,22 @@ impl OperationShowArgs {
             return Err(Error::new(ExitStatus::Forbidden, as_clause(&message)));
         }
 
-        if self.outcomes {
+        let is_rebuild = operation.action.is(ChangeAction::Rebuild);
+        if self.outcomes && is_rebuild {
+            super::rebuilds::report(context, id, &operation).await?;
+        } else if self.outcomes {
             outcomes::report(context, &operation, id, self.each).await?;
         } else if operation.is_runbook() {
             show_runbook(context, id, &operation).await?;
         } else {
             report::report_recorded(context, id, &operation.action, operation.tally()).await?;
             context.console.suggest(steps_if_open(id, &operation));
-            if context.console.layout().shows_screen() {
-                affected::show_summary(context, id, &operation).await?;
-            } else {
+            if !context.console.layout().shows_screen() {
                 note_outcomes(context, id, &operation).await;
+            } else if is_rebuild && operation.tally().done > 0 {
+                super::rebuilds::report(context, id, &operation).await?;
+            } else {
+                affected::show_summary(context, id, &operation).await?;
             }
         }
 

@@ -7,19 +7,22 @@ use std::time::Duration;
 use clap::Args;
 use uuid::Uuid;
 
-use super::outcomes;
 use super::show::fetch_operation;
+use super::{outcomes, rebuilds};
 use crate::base::ids::parse_uuid;
 use crate::base::text::counted;
 use crate::base::time_input::parse_duration;
+use crate::domain::change::ChangeAction;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::outcome::{MessageOutcome, Progress};
+use crate::domain::runbook::worst_exit_status;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::operator::bulk::OperationProgress;
 use crate::store::operator::outcomes::fetch_outcomes;
 
-const DEFAULT_INTERVAL: Duration = Duration::from_secs(2);
+pub const DEFAULT_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(Args, Clone, Debug)]
 pub struct OperationWatchArgs {
@@ -35,21 +38,57 @@ pub struct OperationWatchArgs {
     first_try: bool,
 }
 
-impl OperationWatchArgs {
-    /// Watches only until each message has run or failed again.
-    pub fn until_first_attempt(id: Uuid) -> Self {
-        Self {
-            id,
-            every: DEFAULT_INTERVAL,
-            first_try: true,
-        }
+/// Makes a change. With `follow`, it then watches until each item has run or failed again.
+///
+/// A script reads one report, so in its formats that of the outcomes replaces that of the change.
+pub async fn run_and_follow(
+    context: &mut Context<'_>,
+    follow: bool,
+    change: impl AsyncFnOnce(&mut Context<'_>) -> Result<Conclusion>,
+) -> Result<Conclusion> {
+    if !follow {
+        return change(context).await;
     }
 
+    if !context.console.layout().is_human_readable() {
+        context.console.withhold_report();
+    }
+    let result = change(context).await;
+    let change_report = context.console.take_withheld_report();
+    let Some(id) = result.as_ref().ok().and_then(|it| it.operation_id) else {
+        if let Some(report) = change_report {
+            context.console.emit_recorded(report)?;
+        }
+        return result;
+    };
+
+    // The messages have run by the time that these would be printed.
+    for command in [command!("operation watch {id}"), command!("undo {id}")] {
+        context.console.withdraw_suggestion(&command);
+    }
+    let watch = OperationWatchArgs {
+        id,
+        every: DEFAULT_INTERVAL,
+        first_try: true,
+    };
+    let watch_status = watch.run(context).await?;
+    result.map(|conclusion| {
+        let status = worst_exit_status([conclusion.status, watch_status]);
+        conclusion.with_status(status)
+    })
+}
+
+impl OperationWatchArgs {
     /// Prints progress on standard error, and the outcomes at the end.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        let id = self.id;
+        let action = fetch_operation(context, id).await?.action;
+        if action.is(ChangeAction::Rebuild) {
+            return rebuilds::watch(context, id, self.every).await;
+        }
+
         // Validate `--columns` before polling.
         context.console.layout().select_columns(&outcomes::KIND)?;
-        let id = self.id;
         let mut last_progress = String::new();
         let mut reported_failures = BTreeSet::new();
         loop {

@@ -26,7 +26,8 @@ const ANY: &str = "any";
     after_long_help = "All matching rules apply, and the strictest wins. The environment comes \
                        from the profile of the person making the change, and a service that is \
                        marked as production is also in that one. A rule for `replay` also covers \
-                       the other commands that let dead letters run, except `undo`. A rule for `look` doesn't \
+                       redelivery, and the other commands that let dead letters run, except \
+                       `undo`. A rule for `look` doesn't \
                        require approval. Instead, it records in the audit log who viewed message \
                        payloads."
 )]

@@ -1,8 +1,9 @@
-//! `whizbang stream ..`: commands that inspect, diagnose, park and erase streams.
+//! `whizbang stream ..`: commands that inspect, diagnose, park, rebuild and erase streams.
 
 pub mod blocked;
 pub mod erase;
 pub mod park;
+pub mod rebuild;
 pub mod set_aside;
 pub mod show;
 pub mod unpark;
@@ -31,6 +32,8 @@ pub enum StreamCommand {
     Unpark(unpark::StreamUnparkArgs),
     /// Set blocked messages aside, so that they don't stop other streams
     SetAside(set_aside::StreamSetAsideArgs),
+    /// Have the service apply streams to a projection again
+    Rebuild(rebuild::StreamRebuildArgs),
     /// Delete the dead letters and saved rows of streams that the service has purged
     Erase(erase::StreamEraseArgs),
 }
@@ -43,6 +46,7 @@ impl StreamCommand {
             Self::Park(command) => command.run(context).await,
             Self::Unpark(command) => command.run(context).await,
             Self::SetAside(command) => command.run(context).await,
+            Self::Rebuild(command) => command.run(context).await,
             Self::Erase(command) => command.run(context).await,
         }
     }

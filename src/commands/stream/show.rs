@@ -29,9 +29,14 @@ use crate::reporting::columns::{ERROR, MESSAGE, status_cell};
 use crate::reporting::error_cells::{error_cell, first_line_cell};
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
+use crate::reporting::message_fields::{
+    EVENT_ID, EVENT_TYPE, HEADLINE, MESSAGE_TYPE, PageContents, TENANT, TYPE, headline_cell,
+    type_cell,
+};
 use crate::reporting::other_ids;
 use crate::session::context::Context;
 use crate::store::Store;
+use crate::store::service::messages::contents::MessageContents;
 use crate::store::service::streams::{
     self, DiagnosisSubject, EntryContent, EntryKey, StreamTimelineEntry, delays,
 };
@@ -120,6 +125,8 @@ struct StreamRows {
     notes: BTreeSet<String>,
     /// Whether any service has the id.
     is_id_known: bool,
+    /// Whether the id leads to a stream.
+    is_stream: bool,
     /// The first stream shown that has a blocking message.
     first_blocked_stream: Option<InService<Uuid>>,
     first_open_letter: Option<InService<Uuid>>,
@@ -156,6 +163,7 @@ impl StreamRows {
                 self.notes
                     .insert(format!("This id belongs to stream {stream_id}."));
             }
+            self.is_stream = true;
             stream = Some(stream_id);
         }
         if self.conditions.is_empty() {
@@ -293,6 +301,7 @@ pub struct ExplainedEntry {
     status: EntryStatus,
     /// Whether the list may cover several streams, so that each row must name its own.
     names_stream: bool,
+    contents: MessageContents,
 }
 
 /// The state of an entry as people see it.
@@ -382,10 +391,9 @@ impl ExplainedEntry {
     }
 
     fn message_type(&self) -> Option<&str> {
-        self.map_content(
-            |work_row| work_row.message_type.as_deref(),
-            |dead_letter| Some(dead_letter.message_type.as_str()),
-        )?
+        self.map_content(WorkRow::subject_name, |dead_letter| {
+            Some(dead_letter.subject_name())
+        })?
     }
 
     fn attempts(&self) -> Option<i32> {
@@ -444,7 +452,7 @@ impl listing::PagedList for StreamRows {
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<EntryKey>>,
         limit: i64,
-        _shown: &ColumnSelection,
+        columns: &ColumnSelection,
     ) -> Result<Vec<ExplainedEntry>> {
         let StreamSelection { streams, messages } = self.resolve_selection(tx).await?;
         if streams.is_empty() {
@@ -463,9 +471,22 @@ impl listing::PagedList for StreamRows {
             service: capabilities.service.clone(),
             status: entry_status(&entry, &circumstances),
             names_stream: self.id.is_none(),
+            contents: MessageContents::default(),
             entry,
         });
-        Ok(rows.collect())
+
+        let mut rows = Vec::from_iter(rows);
+        let letters = rows.iter().filter_map(ExplainedEntry::dead_letter_id);
+        let queued = rows
+            .iter()
+            .filter_map(|row| Some(row.work_row()?.message_id));
+        let contents = PageContents::fetch(tx, columns, letters, queued).await?;
+        for row in &mut rows {
+            if let Some(id) = row.dead_letter_id().or(row.message_id()) {
+                row.contents = contents.of(id);
+            }
+        }
+        Ok(rows)
     }
 
     fn key(&self, row: &ExplainedEntry) -> EntryKey {
@@ -474,6 +495,11 @@ impl listing::PagedList for StreamRows {
 
     fn note_when_empty(&self) -> Option<&'static str> {
         WhereClause::empty_result_hint(&self.conditions)
+    }
+
+    fn headline_when_empty(&self) -> Option<&'static str> {
+        (self.is_id_known && self.conditions.is_empty() && self.is_stream)
+            .then_some("No messages are waiting, and the stream has no dead letters.")
     }
 
     fn known_cells(&self, row: &ExplainedEntry) -> Vec<(&'static str, Cell)> {
@@ -551,7 +577,7 @@ const TABLE: &[Field<InService<ExplainedEntry>>] = &fields!(|row| {
 
 pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
     name: "stream-rows",
-    version: 2,
+    version: 3,
     doc: "One of a stream's messages or dead letters, in order",
     columns: &fields!(|row| {
         InService::SERVICE,
@@ -572,8 +598,7 @@ pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
         [locates_payload(PayloadSource::Service)] message_id: row.message_id(),
         /// dead letter id, if it is a dead letter
         [locates_payload(PayloadSource::Service)] dead_letter_id: row.dead_letter_id(),
-        /// message type
-        [strip_namespace] message_type: row.message_type(),
+        MESSAGE_TYPE: row.message_type(),
         /// number of attempts
         attempts: row.attempts(),
         /// when the message was stored or dead-lettered
@@ -588,12 +613,15 @@ pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
         [future_time] lease_expiry: row.work_row().and_then(|work_row| work_row.lease_expiry),
         /// earliest time it can run
         [future_time] scheduled_for: row.work_row().and_then(|work_row| work_row.scheduled_for),
-        /// event id, for projections
-        event_id: row.work_row().and_then(|work_row| work_row.event_id),
+        EVENT_ID: row.contents.event_id,
         /// when it finished
         processed_at: row.work_row().and_then(|work_row| work_row.processed_at),
         /// the status of a dead letter, as in `dlq list`
         status: row.dead_letter_status().map(status_cell),
+        TENANT: row.contents.tenant,
+        TYPE: type_cell(row.message_type()),
+        HEADLINE: headline_cell(row.error()),
+        EVENT_TYPE: type_cell(row.contents.event_type.as_deref()),
     }),
     id: "message_id",
     shape: ReportShape::Table(TABLE),

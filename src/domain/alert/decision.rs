@@ -16,7 +16,9 @@ use crate::domain::check::CheckState;
 
 /// How long a problem that may pass has to last. One pause of a circuit breaker is shorter.
 const GRACE_PERIOD: Duration = Duration::from_mins(30);
-/// How long such a problem may be absent before its grace period starts again.
+/// How long a service takes to settle after it has started.
+const RESTART_PERIOD: Duration = Duration::from_secs(90);
+/// How long a problem that may pass can be absent before its grace period starts again.
 const MAX_GAP: Duration = Duration::from_mins(10);
 /// How long a problem has to stay away.
 const CLEAR_PERIOD: Duration = Duration::from_mins(30);
@@ -251,6 +253,9 @@ fn is_new_or_worse(
                 failure.is_none_or(|failure| failure.last_seen.is_older_than(CLEAR_PERIOD, now))
             }
             Patience::SecondRun => tracked.is_some(),
+            Patience::AfterRestart => {
+                tracked.is_some_and(|tracked| tracked.first_seen.is_older_than(RESTART_PERIOD, now))
+            }
             Patience::GracePeriod => {
                 // Without a cause of its own, it is probably a symptom of what was posted.
                 let has_cause = sighting.causes.is_some();

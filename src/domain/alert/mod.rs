@@ -116,6 +116,8 @@ pub enum Patience {
     AfterOutage,
     /// One query can fail by accident.
     SecondRun,
+    /// A restart of the service causes it for a minute.
+    AfterRestart,
     /// It often passes without an operator.
     GracePeriod,
 }

@@ -279,6 +279,19 @@ fn a_query_that_fails_once_is_not_posted() {
 }
 
 #[test]
+fn what_a_restart_causes_is_posted_only_if_it_lasts() {
+    let unsettled = found([AlertProblem {
+        patience: Patience::AfterRestart,
+        ..problem("instances", Critical, 1)
+    }]);
+
+    let mut job = Job::new();
+    assert_eq!(job.run(&unsettled), None);
+    assert_eq!(job.run_for(60, &found([])), NOTHING);
+    assert_eq!(job.run_for(10, &unsettled), [Problem]);
+}
+
+#[test]
 fn a_job_gets_time_to_catch_up_after_the_database_was_down() {
     let overdue = found([AlertProblem {
         patience: Patience::AfterOutage,

@@ -16,6 +16,9 @@ use super::backoff::REPEATED_FAILURE;
 use super::cause::CountsByValue;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
+use crate::base::message_type::MessageType;
+use crate::invocation::shell::quote_argument;
+use crate::invocation::suggest::{SuggestedCommand, command};
 
 /// The share of a type's failures, in percent, above which they are one tenant's problem. A few
 /// messages of the other tenants always fail.
@@ -26,6 +29,17 @@ pub const RELAPSE_WEIGHT: u32 = 2;
 
 pub const PAUSE_EXPLANATION: &str =
     "A circuit breaker has paused its type, because many of those messages failed.";
+
+/// The command that ends the pause of a type or a projection.
+pub fn end_pause(name: &str) -> SuggestedCommand {
+    let name = MessageType::new(name).short();
+    command!("unpark --paused --type {}", quote_argument(&name))
+}
+
+pub fn describe_way_to_end(name: &str, service: Option<&str>) -> String {
+    let unpark = end_pause(name).for_service(service);
+    format!("To end the pause sooner, run {unpark}.")
+}
 
 #[derive(Clone, Copy, Debug)]
 pub struct BreakerLimits {

@@ -383,7 +383,7 @@ fn diagnose_lack_of_progress(
         WaitCause::LiveLease {
             instance_id,
             expires,
-        } if is_late => Some(WaitCause::LateLease {
+        } if is_late || circumstances.is_probably_dead(instance_id) => Some(WaitCause::LateLease {
             instance_id,
             expires,
         }),

@@ -98,8 +98,12 @@ pub struct PartitionOwner {
 pub struct InstanceFacts {
     pub instance_id: Uuid,
     pub host_name: String,
-    /// Whether the instance is alive, by the service's own criteria (facts §1.7).
+    /// Whether the service counts the instance as alive, and it hasn't stopped (facts §1.7).
     pub live: bool,
+    /// Whether it has shut down in an orderly way, and left its row behind.
+    pub has_stopped: bool,
+    /// Whether it has lost its lock and its connections. That is no proof, so guards ignore it.
+    pub is_probably_dead: bool,
     pub started_at: Instant,
     pub last_heartbeat_at: Instant,
     /// How long the instance may go without a heartbeat.
@@ -311,6 +315,17 @@ impl ServiceCircumstances {
 
     pub fn is_live(&self, id: Uuid) -> bool {
         self.instance(id).is_some_and(|instance| instance.live)
+    }
+
+    /// Whether the service still counts the instance as alive, although it probably isn't.
+    pub fn is_probably_dead(&self, id: Uuid) -> bool {
+        self.instance(id)
+            .is_some_and(|instance| instance.live && instance.is_probably_dead)
+    }
+
+    pub fn count_probably_dead(&self) -> usize {
+        let instances = self.live_instances();
+        instances.filter(|it| it.is_probably_dead).count()
     }
 
     pub(super) fn idle_instance(&self, id: Uuid) -> Option<&IdleInstance> {

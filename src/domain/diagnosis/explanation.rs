@@ -158,14 +158,19 @@ fn explain_late_lease(
     let row = &facts.row;
     let instance = describe_instance(instance_id, circumstances);
 
-    let mut clauses = vec![format!("{instance} holds it, but hasn't reported a result")];
+    let is_probably_dead = circumstances.is_probably_dead(instance_id);
+    let mut clauses = vec![if is_probably_dead {
+        format!("{instance} holds it, but is probably dead")
+    } else {
+        format!("{instance} holds it, but hasn't reported a result")
+    }];
     if row.fails_silently() {
         clauses.push(format!(
             "it was claimed {} times without an error, so it may be crashing the worker",
             row.tries()
         ));
     }
-    if row.table != WorkTable::Outbox || row.error.is_some() {
+    if row.table != WorkTable::Outbox || row.error.is_some() || is_probably_dead {
         return clauses;
     }
     if circumstances.stuck_instance.is_some() {

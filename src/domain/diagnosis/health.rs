@@ -15,8 +15,8 @@ pub(super) const RESTORE_MAP_ADVICE: &str = "\
     Check the log of the instance with the partition-assigner role, or restart an instance to \
     elect a new one";
 pub(super) const FINISH_REWIND_ADVICE: &str = "\
-    Check the service's log for errors from this projection. You can only rebuild it from C#, with \
-    the Whizbang library";
+    Check the service's log for errors from this projection. Once they are fixed, `stream rebuild` \
+    brings it up to date";
 
 /// An aspect of the service's health. Each has its own check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

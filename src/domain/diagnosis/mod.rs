@@ -37,6 +37,6 @@ pub use lane::{
     is_blocking,
 };
 pub use outage::{BrokerOutage, OperatingMode, UnsentMessages};
-pub use remedy::{LaneAction, LaneRemedy, RemedyKind, advise_on_lane, advise_on_row};
+pub use remedy::{LaneAction, LaneRemedy, LaneStep, RemedyKind, advise_on_lane, advise_on_row};
 pub use survey::{LaneSurvey, SurveyScope, SurveyedStreams};
 pub use wording::describe_queue;

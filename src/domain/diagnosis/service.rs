@@ -6,9 +6,12 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::cause::{UnclaimedReason, WaitCause, diagnose_row};
-use super::circumstances::{HeldBackMessages, OwnedPartitions, RowFacts, ServiceCircumstances};
+use super::circumstances::{
+    HeldBackMessages, InstanceFacts, OwnedPartitions, RowFacts, ServiceCircumstances,
+};
 use super::explanation::{describe_takeover, explain_cause};
 use super::wording::describe_message;
+use crate::base::duration::format_coarse;
 use crate::base::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::{SuggestedCommand, command};
@@ -20,6 +23,9 @@ pub(super) const LATE_GROUPING_ADVICE: &str =
 /// The grace period for grouping a due message, which is the service's longest pause between two
 /// tries. The search for blocked streams uses the same value.
 const GROUPING_GRACE_PERIOD: Duration = Duration::from_secs(300);
+
+/// An instance that holds its lock sends a heartbeat every minute, and any other more often.
+const LATE_HEARTBEAT: Duration = Duration::from_secs(75);
 
 /// Whether the service should have grouped the message by now. An unscheduled message is due once
 /// it is stored.
@@ -43,10 +49,33 @@ impl ServiceCircumstances {
             .collect()
     }
 
+    /// Describes the instances that count as alive, but give reason to doubt that.
+    pub fn doubtful_instance_notes(&self) -> Vec<String> {
+        let describe = |instance: &InstanceFacts| {
+            let name = format!(
+                "instance {} at {}",
+                instance.instance_id, instance.host_name
+            );
+            let silence = self.now().since(instance.last_heartbeat_at)?;
+            let age = format_coarse(silence);
+            if instance.is_probably_dead {
+                Some(format!(
+                    "{name} is probably dead. It has no connection, and its last heartbeat was \
+                     {age} ago"
+                ))
+            } else {
+                (silence > LATE_HEARTBEAT)
+                    .then(|| format!("{name} sent its last heartbeat {age} ago"))
+            }
+        };
+        self.live_instances().filter_map(describe).collect()
+    }
+
     /// All notes about the service as a whole.
     pub fn service_notes(&self, service: &str) -> Vec<String> {
         self.stopped_instance_notes()
             .into_iter()
+            .chain(self.doubtful_instance_notes())
             .chain(self.service_problems(Some(service)))
             .collect()
     }

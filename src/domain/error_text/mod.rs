@@ -93,7 +93,9 @@ pub fn error_label(text: &str) -> Option<String> {
 }
 
 /// A regular expression for the error of a receptor. Maintenance may put its own sentence first.
-pub const RECEPTOR_FAILURE: &str = "(^|last error: )Lifecycle stage";
+///
+/// It has no `|`, which the output of a monitoring plugin can't contain.
+pub const RECEPTOR_FAILURE: &str = "^(.*last error: )?Lifecycle stage";
 
 /// Whether RabbitMQ has rejected a publish. It reports that on a later message (facts §18.9).
 pub fn is_about_earlier_message(text: &str) -> bool {
@@ -109,6 +111,16 @@ pub fn is_lasting_rejection(text: &str) -> bool {
     static PATTERN: LazyLock<Option<Regex>> =
         LazyLock::new(|| Regex::new(&format!("(?s){LASTING_REJECTION}")).ok());
     is_about_earlier_message(text) && PATTERN.as_ref().is_some_and(|it| it.is_match(text))
+}
+
+/// The two remedies for [`is_rewind_without_search_path`].
+pub const SEARCH_PATH_ADVICE: &str = "A rewind can't find the service's tables. Add `Search Path` \
+    to its connection string, or rebuild the stream.";
+
+/// Whether this is the error of a projection's rewind in a named schema that isn't on the search
+/// path. Every new event of the stream then fails too (facts §18.6).
+pub fn is_rewind_without_search_path(text: &str) -> bool {
+    text.contains("42P01") && text.contains("\"wh_event_store\"")
 }
 
 /// Warns about the loss that an error shows, if it [`is_about_earlier_message`].

@@ -1,6 +1,8 @@
 //! The causes of errors, as screens name them and `--cause` selects them.
 
-use crate::domain::error_text::is_lasting_rejection;
+use crate::domain::error_text::{
+    SEARCH_PATH_ADVICE, is_lasting_rejection, is_rewind_without_search_path,
+};
 use crate::domain::rejection::RETRY_ADVICE;
 use std::fmt;
 
@@ -64,6 +66,7 @@ impl ErrorCause {
     pub fn advice(self, error: Option<&str>) -> &'static str {
         match self {
             _ if error.is_some_and(is_lasting_rejection) => RETRY_ADVICE,
+            _ if error.is_some_and(is_rewind_without_search_path) => SEARCH_PATH_ADVICE,
             Self::Transient => "The error looks transient, so a retry may succeed.",
             Self::NeedsAFix => "Retries will fail until this error is fixed.",
             Self::Rejected => {

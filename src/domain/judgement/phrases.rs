@@ -120,6 +120,7 @@ pub(super) const TRANSIENT: &[&str] = &[
     "connection reset",
     "reset before headers",
     "temporarily unavailable",
+    "transport unavailable",
     "too many connections",
     "deadlock victim",
     "try again later",

@@ -8,7 +8,9 @@ use super::{
     CircuitBreaker, ErrorCause, FailureCase, Judgement, JudgementLimits, TriedRule, Verdict,
     phrases,
 };
-use crate::domain::error_text::is_about_earlier_message;
+use crate::domain::error_text::{
+    SEARCH_PATH_ADVICE, is_about_earlier_message, is_rewind_without_search_path,
+};
 use crate::domain::failure_reason::FailureReason as Reason;
 
 pub struct BuiltInRule {
@@ -34,6 +36,11 @@ pub static BUILT_IN_RULES: &[BuiltInRule] = &[
         name: "event-body-missing",
         description: "a projection item can never run once its event body is deleted",
         evaluate: check_event_body_missing,
+    },
+    BuiltInRule {
+        name: "search-path",
+        description: "a rewind in a named schema fails without `Search Path` in the connection string",
+        evaluate: check_search_path,
     },
     BuiltInRule {
         name: "unreadable",
@@ -240,6 +247,15 @@ fn check_event_body_missing(
     Some((Verdict::Quarantine, why.to_owned()))
 }
 
+fn check_search_path(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
+    is_rewind_without_search_path(case.error?).then(|| {
+        (
+            Verdict::Page,
+            SEARCH_PATH_ADVICE.trim_end_matches('.').to_owned(),
+        )
+    })
+}
+
 fn check_unreadable(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let evidence = match case.reason {
         Some(reason) if UNREADABLE_REASONS.contains(&reason) => reason.to_string(),
@@ -372,10 +388,7 @@ fn check_transient(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(V
 fn describe_attempts(case: &FailureCase<'_>, limits: JudgementLimits) -> String {
     match case.attempts {
         Some(attempts) if case.attempts_used_up(limits) => {
-            format!(
-                "; no attempts left ({attempts} of {} used)",
-                limits.attempts
-            )
+            format!("; no attempts left after {attempts}")
         }
         Some(attempts) => format!(", {attempts} of {} attempts used", limits.attempts),
         None => String::new(),

@@ -93,6 +93,8 @@ pub enum ObjectionCode {
     Gone,
     #[strum(message = "This role can't read a table that shows whether they may run.")]
     GrantMissing,
+    #[strum(message = "Some of their events are gone, so a rebuild would lose data.")]
+    HistoryIncomplete,
     #[strum(message = "They are on hold.")]
     Held,
     #[strum(message = "Their messages are back in their queues, and will run from there.")]
@@ -142,8 +144,12 @@ pub enum ObjectionCode {
     NotMoved,
     #[strum(message = "They are not parked.")]
     NotParked,
+    #[strum(message = "The projection handles none of their events.")]
+    NotProjected,
     #[strum(message = "They have not been purged.")]
     NotPurged,
+    #[strum(message = "This service did not receive them, but emitted them itself.")]
+    NotReceived,
     #[strum(message = "An older version of whizbang did not record enough to undo them.")]
     NotRecorded,
     #[strum(message = "Their envelopes could not be restored after a purge.")]
@@ -211,6 +217,8 @@ pub enum ObjectionCode {
     StillNeeded,
     #[strum(message = "Their streams are archived.")]
     StreamArchived,
+    #[strum(message = "They have ephemeral or compacted events, which the service can't rebuild.")]
+    StreamEphemeral,
     #[strum(message = "Their streams can't have both ephemeral and permanent events.")]
     StreamMixed,
     #[strum(message = "Their streams were purged.")]

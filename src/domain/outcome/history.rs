@@ -264,6 +264,8 @@ impl MessageHistory {
     fn find_doubt(&self, rules: &ServiceRules) -> Option<Doubt> {
         let change = &self.change;
         let may_lack_handler = match (&change.message_type, &rules.handled_types) {
+            // The service has dispatched it before.
+            _ if change.action.is(ChangeAction::Redeliver) => false,
             (None, _) => true,
             (Some(name), Some(types)) => !types.contains(&MessageType::new(name).without_version()),
             (Some(_), None) => false,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Doubt, Outcome, Place, Run};
+use super::{Doubt, Outcome, Place, Run, THROWN_ONLY_IN_LOG};
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::domain::dead_letter_status::DeadLetterStatus;
@@ -28,7 +28,7 @@ pub enum OutcomeLabel {
     Gone,
     HandedToReceptors,
     Sent,
-    Applied,
+    HandedToProjection,
 }
 
 impl Outcome {
@@ -61,7 +61,7 @@ fn label_without_place(run: Run) -> OutcomeLabel {
         Run::NotRequeued => OutcomeLabel::NotRequeued,
         Run::HandedOver(WorkTable::Outbox, _) => OutcomeLabel::Sent,
         Run::HandedOver(WorkTable::Inbox, _) => OutcomeLabel::HandedToReceptors,
-        Run::HandedOver(WorkTable::Perspective, _) => OutcomeLabel::Applied,
+        Run::HandedOver(WorkTable::Perspective, _) => OutcomeLabel::HandedToProjection,
         Run::Untraced | Run::Doubtful(Doubt::ReceptorsSkipped) => OutcomeLabel::Gone,
         Run::NotYet | Run::Withdrawn(_) | Run::Doubtful(Doubt::LetterMissing) => {
             OutcomeLabel::NotFound
@@ -90,7 +90,7 @@ impl OutcomeLabel {
             Self::Waiting => "waiting",
             Self::HandedToReceptors => "handed to receptors",
             Self::Sent => "sent",
-            Self::Applied => "applied",
+            Self::HandedToProjection => "handed to projection",
         }
     }
 
@@ -100,9 +100,7 @@ impl OutcomeLabel {
             Self::Sent => {
                 Some("whizbang can't see whether a message arrives. Check at the receiver.")
             }
-            Self::HandedToReceptors => {
-                Some("whizbang can't see whether a receptor succeeds. Check the result.")
-            }
+            Self::HandedToReceptors | Self::HandedToProjection => Some(THROWN_ONLY_IN_LOG),
             Self::Gone => {
                 Some("Leaving the queue doesn't prove that a message ran. Check the result.")
             }
@@ -134,7 +132,10 @@ impl OutcomeLabel {
                 "were handed to their receptors",
             ),
             Self::Sent => ("was sent", "were sent"),
-            Self::Applied => ("was applied", "were applied"),
+            Self::HandedToProjection => (
+                "was handed to its projection",
+                "were handed to their projections",
+            ),
         };
         if count == 1 { one } else { many }
     }

@@ -16,6 +16,10 @@ use super::dead_letter_status::DeadLetterStatus;
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
 
+/// The service completes a message although its code has thrown, and no row records that.
+pub const THROWN_ONLY_IN_LOG: &str =
+    "If a receptor or a projection throws, only the service's log shows it.";
+
 /// One item of an operation, and what has become of its message.
 #[derive(Clone, Debug)]
 pub struct MessageOutcome {

@@ -41,7 +41,10 @@ pub(super) fn find_sensitive_value(
         .chars()
         .next()
         .filter(|c| matches!(c, '=' | ':' | '：' | '>'))?;
-    let (before, key) = split_key(&text[..at]);
+    let (before, key) = match separator {
+        '>' => split_tag(&text[..at])?,
+        _ => split_key(&text[..at]),
+    };
     let rest = text[at + separator.len_utf8()..].trim_start_matches([' ', '\t']);
 
     let start = text.len() - rest.len();
@@ -62,7 +65,7 @@ pub(super) fn find_sensitive_value(
                 in_url && CREDENTIAL_URL_PARAMETERS.contains(&key.to_ascii_lowercase().as_str());
             is_credential_parameter || redactor.is_sensitive(key)
         }
-        '>' => before.ends_with('<') && redactor.is_sensitive(key),
+        '>' => redactor.is_sensitive(key),
         _ if is_one_of(key, &VALUE_KEYS) && is_in_sensitive_pair(text, at, redactor) => true,
         _ => {
             !is_stack_trace_name(key)
@@ -94,6 +97,14 @@ pub(super) fn find_sensitive_value(
         },
     };
     Some(start + value.start..start + value.end)
+}
+
+/// If the space at `at` is that of `password 'hunter2'`, returns the range inside the quotes.
+pub(super) fn find_quoted_password(text: &str, at: usize) -> Option<Range<usize>> {
+    let inside = quoted_range(text[at..].strip_prefix(' ')?)?;
+    let word = text[..at].rsplit(|c: char| !c.is_alphanumeric()).next()?;
+    let is_password = is_one_of(word, &["password", "passphrase", "pwd"]);
+    is_password.then_some(at + 1 + inside.start..at + 1 + inside.end)
 }
 
 /// Whether the JSON object around `at` names a sensitive field, before or after that position.
@@ -185,6 +196,15 @@ fn split_key(text: &str) -> (&str, &str) {
         .last()
         .map_or(text.len(), |(at, _)| at);
     text.split_at(start)
+}
+
+/// Splits `text` before the name of the XML element whose start tag is at its end.
+fn split_tag(text: &str) -> Option<(&str, &str)> {
+    let mut chars = text.char_indices().rev().take(MAX_PAIR_CHARS);
+    let (start, _) = chars.find(|(_, c)| matches!(c, '<' | '>'))?;
+    let name = text[start..].strip_prefix('<')?.split_whitespace().next()?;
+    let is_name = name.chars().all(|c| is_key_char(c) || c == ':');
+    (is_name && !text.ends_with('/')).then_some((&text[..=start], name))
 }
 
 fn is_key_char(c: char) -> bool {

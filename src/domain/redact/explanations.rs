@@ -2,6 +2,8 @@
 //! `Invalid password: hunter2`. Both follow a sensitive word, so only the text itself can show which
 //! it is, and one that isn't recognized counts as a value.
 
+use crate::base::text::split_words;
+
 /// Words with which explanations begin, and secrets and personal data don't.
 const OPENING_WORDS: &str = "
     a access already an authentication bad broken can't cannot certificate connection could couldn't
@@ -22,6 +24,10 @@ pub(super) fn is_explained(before: &str, key: &str, rest: &str) -> bool {
     let follows_word = before
         .strip_suffix(' ')
         .is_some_and(|clause| clause.ends_with(char::is_alphanumeric));
+    if names_message(before, key) && begins_sentence(rest) {
+        return true;
+    }
+
     let key = key.to_lowercase();
     if NEVER_EXPLAINED_KEYS.iter().any(|part| key.contains(part)) {
         return false;
@@ -52,12 +58,44 @@ pub(super) fn is_explained(before: &str, key: &str, rest: &str) -> bool {
         return true;
     }
 
-    let is_phrase = !others.is_empty() && first.chars().all(char::is_lowercase);
+    // A token is no person, so these capitals are those of a product, as in `Key Vault`.
+    if key == "token" && begins_sentence(line) {
+        let mut words = words.iter();
+        return words.all(|word| is_capitalized(word) || is_prose(word, ""));
+    }
+
+    let is_phrase =
+        !others.is_empty() && (first.chars().all(char::is_lowercase) || is_capitalized(first));
     let may_begin = is_opening_word(first)
         || first.ends_with("Exception")
         || key == "address" && has_port(first)
         || is_phrase && ONE_WORD_KEYS.contains(&key.as_str());
     may_begin && words.windows(2).all(|pair| is_prose(pair[1], pair[0]))
+}
+
+/// Whether `key` is the type of a message, as in `Failed to apply PasswordResetRequested`.
+fn names_message(before: &str, key: &str) -> bool {
+    const VERBS: [&str; 7] = [
+        "appl", "dispatch", "execut", "handl", "process", "project", "publish",
+    ];
+    const NOUNS: [&str; 3] = ["command", "event", "message"];
+
+    let previous = before.split_whitespace().next_back().unwrap_or_default();
+    let previous = previous.to_lowercase();
+    let is_introduced =
+        VERBS.iter().any(|stem| previous.starts_with(stem)) || NOUNS.contains(&previous.as_str());
+    is_introduced && key.starts_with(char::is_uppercase) && split_words(key).len() > 1
+}
+
+/// Whether the text has several words, of which the first is capitalized or an exception.
+fn begins_sentence(text: &str) -> bool {
+    let first = text.split_once(' ').map(|(first, _)| first);
+    first.is_some_and(|word| is_capitalized(word) || word.ends_with("Exception:"))
+}
+
+fn is_capitalized(word: &str) -> bool {
+    let mut letters = word.chars();
+    letters.next().is_some_and(char::is_uppercase) && letters.all(char::is_lowercase)
 }
 
 /// Whether a word in the middle of a sentence can't be a name, a number or a secret.

@@ -46,8 +46,9 @@ pub(super) fn find_url_password(text: &str, at: usize) -> Option<Range<usize>> {
 /// Returns the range of the secret that starts at `at`, or of the email address whose `@` is there.
 pub(super) fn find_secret(text: &str, at: usize) -> Option<Range<usize>> {
     let (before, rest) = text.split_at(at);
-    if rest.starts_with('@') {
-        return find_email(text, at);
+    // A URL has it percent-encoded.
+    if let Some(sign) = ["@", "%40"].into_iter().find(|sign| rest.starts_with(sign)) {
+        return find_email(text, at..at + sign.len());
     }
     if before.ends_with(|c: char| c.is_ascii_alphanumeric()) {
         return None;
@@ -80,8 +81,9 @@ fn leading_token(text: &str) -> &str {
     prefix_while(text, usize::MAX, is_token_char).trim_end_matches('.')
 }
 
-fn find_email(text: &str, at: usize) -> Option<Range<usize>> {
-    let is_name_char = |c: &char| c.is_alphanumeric() || "._%+-".contains(*c);
+fn find_email(text: &str, at_sign: Range<usize>) -> Option<Range<usize>> {
+    let at = at_sign.start;
+    let is_name_char = |c: &char| c.is_alphanumeric() || "._%+-'".contains(*c);
     let name_length: usize = text[..at]
         .chars()
         .rev()
@@ -89,17 +91,18 @@ fn find_email(text: &str, at: usize) -> Option<Range<usize>> {
         .take_while(is_name_char)
         .map(char::len_utf8)
         .sum();
+    // A name can have an apostrophe, but a leading one is a quote.
+    let name = text[at - name_length..at].trim_start_matches('\'');
 
-    let domain = prefix_while(&text[at + 1..], MAX_EMAIL_PART_LENGTH, |c| {
+    let domain = prefix_while(&text[at_sign.end..], MAX_EMAIL_PART_LENGTH, |c| {
         c.is_alphanumeric() || ".-".contains(c)
     });
     let domain = domain.trim_end_matches(['.', '-']);
 
     // `package@1.2.3` is a version, and `rabbit@host.example` a node of RabbitMQ.
     let (_, top_level) = domain.rsplit_once('.')?;
-    (!matches!(&text[at - name_length..at], "" | "rabbit")
-        && top_level.starts_with(char::is_alphabetic))
-    .then(|| at - name_length..at + 1 + domain.len())
+    (!matches!(name, "" | "rabbit") && top_level.starts_with(char::is_alphabetic))
+        .then(|| at - name.len()..at_sign.end + domain.len())
 }
 
 /// Finds the credential in a leading `Bearer ..` or `Basic ..`. An ordinary word, as in

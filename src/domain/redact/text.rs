@@ -15,6 +15,7 @@ impl Redactor {
         let text = redact_ranges(text, webhooks::find_webhook_path);
         let text = redact_ranges(&text, formats::find_url_password);
         let text = redact_ranges(&text, assignments::find_failing_row);
+        let text = redact_ranges(&text, assignments::find_quoted_password);
         let text = redact_ranges(&text, |text, at| {
             assignments::find_sensitive_value(text, at, self)
         });
@@ -123,6 +124,7 @@ mod tests {
                 "Authorization: ⟦Digest abc⟧\nAccept: text/plain",
                 "Login { Password = ⟦made up⟧, Tries = 3 }",
                 "<Login><Password>⟦made up⟧</Password></Login>",
+                r#"<wsse:Password Type="Text">⟦made up⟧</wsse:Password><a:Token /><b>7</b>"#,
                 "cut off at <Login><Password>⟦made⟧",
                 "A.OuterException: token=⟦abc⟧ ---> A.InnerException: late",
             ],
@@ -154,6 +156,16 @@ mod tests {
                 "failed to send email: 550 Mailbox ⟦erika@example.org⟧ unavailable",
                 "Cannot assign requested address: 10.0.0.4:5672",
                 "home node 'rabbit@mq-0.mq.svc.cluster.local' of durable queue 'orders' is down",
+                "Failed to apply PasswordResetRequested: Sequence contains no elements",
+                "Error handling ChangeShippingAddress: System.IO.IOException: disk full",
+                "Could not send email: Mailbox unavailable",
+                "Could not refresh token: Key Vault returned 403",
+                "Could not process NewPassword: ⟦hunter2⟧",
+                "Could not process password: ⟦Correct horse battery⟧",
+                "Could not geocode address: ⟦Rue de la paix⟧",
+                "Could not verify token: ⟦Bearer a1b2⟧",
+                "The login with password '⟦hunter 2⟧' was rejected",
+                "The column \"password\" 'x' and the token '<' are unexpected",
                 "Invalid password: ⟦the correct horse⟧",
                 "Could not charge card: ⟦declined for Erika van Dijk⟧",
                 "Bad token: ⟦FormatException: 'a1b2' is not valid⟧",
@@ -229,6 +241,9 @@ mod tests {
                  -----END EC PRIVATE KEY-----⟧ twice",
                 "mail to <⟦jörg.b+shop@mail.example.com⟧>, ⟦a@example.org⟧.",
                 "from ⟦DE89370400440532013000⟧ to ⟦GB82 WEST 1234 5698 7654 32⟧ now",
+                "GET https://crm.example/contacts/⟦jane.roe%40mail.example⟧ returned 404",
+                "GET /npm/%40scope.js/left-pad%401.3.0",
+                "mail to '⟦jane.o'brien@example.org⟧' failed",
                 "from ⟦de89370400440532013000⟧",
                 "paid with ⟦4111111111111111⟧, ⟦5555-5555-5555-4444⟧ and \
                  ⟦3782 822463 10005⟧ 12 times",

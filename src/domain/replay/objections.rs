@@ -4,7 +4,7 @@ use uuid::Uuid;
 
 use super::choice::{DeadLetterCandidate, can_be_resent, is_unrecovered};
 use super::facts::{DeadLetterBody, ReplayFacts};
-use super::order::LaterMessages;
+use super::order::{LaterMessages, LaterRan};
 use super::ownership::DeadLetterOwner;
 use super::placement::{StreamPlacement, TailReason};
 use super::restore::{ColumnRestoration, DERIVED_METADATA, EVENT_FLAGS};
@@ -12,6 +12,7 @@ use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::objection::{Objection, ObjectionCode, SuggestedFlag};
+use crate::domain::rebuild::advise_rebuild;
 use crate::domain::recovery_policy::policy_for;
 use crate::domain::release::Rules;
 use crate::domain::rerun::{
@@ -32,6 +33,8 @@ const OVERRIDE_DISPOSITION: &str = "--override-disposition";
 pub struct ReplayRules {
     /// The database has several services, so that an unknown owner may be another one.
     pub has_several_services: bool,
+    /// Whether the service can rebuild single streams.
+    pub can_rebuild: bool,
     /// This many dead letters with one signature in one generation make `--again` necessary.
     pub max_incarnations: usize,
     /// Whether the replay resets the message's redelivery count.
@@ -69,7 +72,17 @@ pub fn objections(
     objections.extend(guarantee_objections(facts, restoration, rules));
 
     let (later_ran, evidence) = &facts.later_ran;
-    objections.extend(rerun::out_of_order_objection(*later_ran, evidence));
+    let can_be_rebuilt = facts.table == Some(WorkTable::Perspective)
+        && *later_ran == LaterRan::Yes
+        && rules.can_rebuild;
+    let late = rerun::out_of_order_objection(*later_ran, evidence);
+    objections.extend(match late {
+        Some(late) if can_be_rebuilt => Some(advise_rebuild(
+            late,
+            facts.choice.chosen.letter.dead_letter_id,
+        )),
+        late => late,
+    });
     objections
 }
 

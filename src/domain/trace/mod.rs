@@ -4,7 +4,7 @@ mod location;
 mod outlook;
 mod timeline;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
@@ -15,6 +15,7 @@ use super::row_wait::RowWait;
 use super::tables::WorkTable;
 use super::work_row::WorkRow;
 use crate::base::instant::Instant;
+use crate::domain::diagnosis::InstanceFacts;
 use crate::domain::recorded::Recorded;
 use crate::domain::release::Rules;
 
@@ -152,8 +153,8 @@ pub struct MessageTrace {
     pub cursors: Vec<TracedCursor>,
     /// whizbang's operations on the message, oldest first.
     pub operations: Vec<OperationItem>,
-    /// The live instances. They are only fetched if a work row is leased.
-    pub live_instances: BTreeSet<Uuid>,
+    /// They are only fetched if a work row is leased.
+    pub instances: Vec<InstanceFacts>,
     pub rules: Rules,
     /// A sentence for each work row that could not be read.
     pub work_row_errors: Vec<String>,
@@ -164,6 +165,29 @@ pub struct MessageTrace {
 }
 
 impl MessageTrace {
+    /// A trace to which nothing has been added yet.
+    pub fn new(message_id: Uuid, rules: Rules) -> Self {
+        Self {
+            message_id,
+            work_rows: Vec::new(),
+            waits: BTreeMap::new(),
+            retry_ends: RetryEnds::default(),
+            dead_letters: Vec::new(),
+            event: None,
+            deduplication: None,
+            schedule_runs: Vec::new(),
+            schedule: None,
+            receptors: Vec::new(),
+            cursors: Vec::new(),
+            operations: Vec::new(),
+            instances: Vec::new(),
+            rules,
+            work_row_errors: Vec::new(),
+            dead_letter_errors: Vec::new(),
+            not_searched: Vec::new(),
+        }
+    }
+
     pub fn is_found(&self) -> bool {
         self.has_more_than_dead_letters()
             || !self.dead_letters.is_empty()

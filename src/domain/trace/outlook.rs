@@ -6,9 +6,10 @@ use super::MessageTrace;
 use crate::base::instant::Instant;
 use crate::base::sentences::as_sentence;
 use crate::domain::backoff::last_failure_at;
-use crate::domain::circuit_breaker::PAUSE_EXPLANATION;
+use crate::domain::circuit_breaker::{PAUSE_EXPLANATION, describe_way_to_end};
 use crate::domain::diagnosis::describe_queue;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
+use crate::domain::outcome::THROWN_ONLY_IN_LOG;
 use crate::domain::overtaking::PROJECTION_CAVEAT;
 use crate::domain::postponement::PostponementKind;
 use crate::domain::row_wait::RowWait;
@@ -94,7 +95,12 @@ impl MessageTrace {
                 "Its stream refused the event, so it never ran. Maintenance will delete the row.",
             )
         } else if row.processed_at.is_some() {
-            QueueOutlook::new("was processed", "Nothing more will happen to it there.")
+            let mut outlook =
+                QueueOutlook::new("was processed", "Nothing more will happen to it there.");
+            if row.table != WorkTable::Outbox {
+                outlook.forecast.push(THROWN_ONLY_IN_LOG.to_owned());
+            }
+            outlook
         } else if row.is_state_missing {
             QueueOutlook::needing_operator(
                 "is stuck",
@@ -139,7 +145,8 @@ impl MessageTrace {
         holder: Uuid,
         now: Instant,
     ) -> QueueOutlook {
-        let is_live = self.live_instances.contains(&holder);
+        let instance = self.instances.iter().find(|it| it.instance_id == holder);
+        let is_live = instance.is_some_and(|it| it.live);
 
         // A lease without an expiry counts as running, but nothing ever ends it.
         let Some(expiry) = row.lease_expiry else {
@@ -148,7 +155,12 @@ impl MessageTrace {
         };
 
         let expiry = expiry.relative_exactly(now);
-        if is_live && wait.is_late(now) {
+        if is_live && instance.is_some_and(|it| it.is_probably_dead) {
+            QueueOutlook::new(
+                "is waiting",
+                format!("Instance {holder} holds it, but is probably dead."),
+            )
+        } else if is_live && wait.is_late(now) {
             QueueOutlook::new(
                 "is waiting",
                 format!("Instance {holder} holds it, but hasn't reported a result."),
@@ -187,7 +199,10 @@ impl MessageTrace {
                     format!("It last failed {}, and is due {due}.", failed_at.ago(now))
                 }
                 _ if wait.is_paused() => {
-                    format!("{PAUSE_EXPLANATION} It is due {due}, unless the pause is renewed.")
+                    let end = describe_way_to_end(row.subject_name().unwrap_or_default(), None);
+                    format!(
+                        "{PAUSE_EXPLANATION} It is due {due}, unless the pause is renewed. {end}"
+                    )
                 }
                 _ => format!("It is due {due}."),
             };

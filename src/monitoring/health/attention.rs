@@ -201,6 +201,10 @@ pub fn has_postponed_work(vitals: &ServiceVitals) -> bool {
     !list_postponed(vitals).is_empty()
 }
 
+/// Claims no more than the rows show, because code that throws leaves no trace in them, and a
+/// message that has failed may be waiting for its retry.
+pub const ALL_CLEAR: &str = "No message is stuck or needs a decision.";
+
 /// The state of a service that has no problem to list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CalmVerdict {
@@ -231,7 +235,7 @@ impl CalmVerdict {
             Self::StillCritical => "No problem is left undecided, but a check is still critical.",
             Self::NotAllChecked => "No problems were found, but not everything was checked.",
             Self::OnlyPostponed => "Nothing is urgent, but some work has only been postponed.",
-            Self::AllClear => "Nothing needs attention.",
+            Self::AllClear => ALL_CLEAR,
         }
     }
 }

@@ -51,7 +51,8 @@ pub struct Column {
 }
 
 impl Column {
-    /// The column `service`, which appears only when a read covers several services.
+    /// The column `service`, which appears when a read covers several services, and in the data of
+    /// lists of messages.
     pub const SERVICE: Self = Self {
         is_per_service: true,
         ..Self::new("service", "schema of the service the row belongs to")
@@ -313,11 +314,12 @@ pub enum ColumnPriority {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ColumnLookup {
     Verdict,
-    Tenant,
+    Contents,
     Holder,
     ReplayPlan,
     ErrorActivity,
     SagaNeed,
+    MessageHistory,
 }
 
 /// Where to look for the payload of a row.

@@ -86,6 +86,10 @@ impl ReportOutline {
         columns.any(|column| column.payload_source.is_some())
     }
 
+    pub fn lists_messages(&self) -> bool {
+        self.has_payloads() && !self.is_record
+    }
+
     /// Whether the report has a table of its own for people.
     pub(super) fn has_table(&self) -> bool {
         self.columns.iter().any(|column| column.is_for_people)

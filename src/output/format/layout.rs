@@ -161,6 +161,10 @@ impl Layout {
         keys.filter(|key| key.starts_with("payload.") || key.starts_with("payload["))
     }
 
+    pub fn names_column(&self, key: &str) -> bool {
+        self.columns.iter().flatten().any(|named| named == key)
+    }
+
     pub fn asks_for_payloads(&self) -> bool {
         self.format != Format::Ids && self.payload_keys().next().is_some()
     }
@@ -293,9 +297,18 @@ impl Layout {
                         .ok_or_else(|| unknown_column_error(key, kind))
                 })
                 .collect(),
-            None => Ok((0..kind.columns.len())
-                .filter(|&index| self.is_shown_by_default(&kind.columns[index], kind))
-                .collect()),
+            None => {
+                let is_shown =
+                    |&index: &usize| self.is_shown_by_default(&kind.columns[index], kind);
+                let mut visible = Vec::from_iter((0..kind.columns.len()).filter(is_shown));
+                // Lists of messages from several databases are often concatenated. The column comes
+                // last, because a script may read the others by their position.
+                if kind.lists_messages() && !self.has_several_services && !self.is_human_readable()
+                {
+                    visible.extend(kind.column_index(Column::SERVICE.key));
+                }
+                Ok(visible)
+            }
         }
     }
 

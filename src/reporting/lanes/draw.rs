@@ -2,7 +2,7 @@
 
 use crate::base::duration::format_largest_unit;
 use crate::base::text::counted;
-use crate::domain::circuit_breaker::PAUSE_EXPLANATION;
+use crate::domain::circuit_breaker::{PAUSE_EXPLANATION, describe_way_to_end};
 use crate::domain::diagnosis::{LaneDiagnosis, RowFacts, WaitCause, WaitLabel};
 use crate::domain::error_text::describe_earlier_loss;
 use crate::domain::judgement::ErrorCause;
@@ -65,6 +65,12 @@ pub fn draw_lane(lane: &LaneDiagnosis, error_cause: Option<ErrorCause>, layout: 
         screen.lines(loss.iter());
     } else if facts.wait.is_paused() {
         screen.line(PAUSE_EXPLANATION);
+        screen.lines(
+            facts
+                .row
+                .subject_name()
+                .map(|name| describe_way_to_end(name, None)),
+        );
     } else if is_transient && let Some(time) = lasting_failure {
         screen.line(format!(
             "It has kept failing for {}, so a system that it depends on may be down.",

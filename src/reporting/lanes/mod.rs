@@ -5,13 +5,14 @@ pub mod draw;
 use std::time::Duration;
 
 use crate::domain::diagnosis::{
-    LaneDiagnosis, LaneFacts, ServiceCircumstances, advise_on_lane, diagnose,
+    LaneDiagnosis, LaneFacts, LaneStep, ServiceCircumstances, advise_on_lane, diagnose,
 };
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::Judgement;
 use crate::domain::postponement::Operator;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
+use crate::output::format::NextStep;
 use crate::reporting::verdicts::judge_rows;
 use crate::store::ReadTx;
 use crate::store::service::streams::{self, StreamScanLimit};
@@ -21,6 +22,13 @@ pub const DEFAULT_SEARCH: StreamScanLimit = StreamScanLimit {
     scan_limit: Duration::from_secs(2),
     is_explicit: false,
 };
+
+pub fn to_next_step(step: &LaneStep) -> NextStep {
+    NextStep {
+        line: step.command.clone(),
+        purpose: step.purpose.to_owned(),
+    }
+}
 
 /// Diagnoses the lane that the row is in. `rules` decide the verdict on its error.
 pub async fn fetch_lane_of(

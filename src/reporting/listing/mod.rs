@@ -14,7 +14,8 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::output::format::NextStep;
 use crate::output::format::{
-    Cell, Column, ColumnSelection, InService, Layout, PageInfo, ReportKind, ReportWriter, Summary,
+    Cell, Column, ColumnSelection, InService, Layout, PageInfo, ReportKind, ReportWriter, Screen,
+    Summary,
 };
 use crate::output::terminal::output_error;
 use crate::session::context::{Context, add_omissions};
@@ -147,6 +148,11 @@ pub trait PagedList {
 
     /// A note for standard error when the list is empty.
     fn note_when_empty(&self) -> Option<&'static str> {
+        None
+    }
+
+    /// Replaces the screen of an empty list, if that is good news and not a failed search.
+    fn headline_when_empty(&self) -> Option<&'static str> {
         None
     }
 
@@ -291,7 +297,12 @@ async fn print_screen<L: PagedList>(
     let report = context.console.take_withheld_report();
     let printed = printed?;
 
-    if let Some(report) = report {
+    if let Some(headline) = list
+        .headline_when_empty()
+        .filter(|_| printed.page.count == 0)
+    {
+        context.console.show(&Screen::with_headline(headline))?;
+    } else if let Some(report) = report {
         if let Some(headline) = &printed.headline
             && printed.page.count > 0
         {

@@ -41,6 +41,14 @@ queries! {
             ) AS w
         )", TEXT_AT_PATH];
 
+    PATH_IN_EVENTS = ["
+        WITH message AS (
+            SELECT e.event_id AS id, e.metadata,
+                   jsonb_build_object('event_data', jsonb_build_object(
+                       'id', e.event_id, 'p', e.event_data, 'h', hops_of_event(e))) AS envelope
+            FROM events AS e WHERE e.event_id = ANY ($ids)
+        )", TEXT_AT_PATH];
+
     PATH_IN_EXPORTED = ["
         WITH message AS (
             SELECT d.dead_letter_id AS id, d.metadata, d.envelope
@@ -296,7 +304,12 @@ async fn fetch_texts_at_path(
     path: &[String],
 ) -> Result<Vec<(Uuid, String)>> {
     let sources = Vec::from_iter(messages.iter().map(|message| message.source));
-    let queries = [PATH_IN_DEAD_LETTERS, PATH_IN_WORK_ROWS, PATH_IN_EXPORTED];
+    let queries = [
+        PATH_IN_DEAD_LETTERS,
+        PATH_IN_WORK_ROWS,
+        PATH_IN_EVENTS,
+        PATH_IN_EXPORTED,
+    ];
 
     let mut texts = Vec::new();
     for query in bind_sources(&sources, queries) {

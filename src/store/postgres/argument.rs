@@ -19,6 +19,11 @@ const MAX_LITERAL_ARRAY_LEN: usize = 256;
 pub(in crate::store) trait Argument {
     /// Formats the value as an untyped SQL expression, or returns `None` if it has to be bound.
     fn to_literal(&self) -> Option<String>;
+
+    /// How many values it has.
+    fn value_count(&self) -> usize {
+        1
+    }
 }
 
 /// The name of the transaction's service. The name comes from the catalog and is not trusted, so
@@ -89,6 +94,10 @@ impl<T> Argument for Json<T> {
 }
 
 impl<T: Argument> Argument for Option<T> {
+    fn value_count(&self) -> usize {
+        self.as_ref().map_or(0, T::value_count)
+    }
+
     fn to_literal(&self) -> Option<String> {
         match self {
             Some(value) => value.to_literal(),
@@ -98,6 +107,10 @@ impl<T: Argument> Argument for Option<T> {
 }
 
 impl<T: Argument> Argument for &[T] {
+    fn value_count(&self) -> usize {
+        self.len()
+    }
+
     fn to_literal(&self) -> Option<String> {
         if self.len() > MAX_LITERAL_ARRAY_LEN {
             return None;
@@ -108,12 +121,20 @@ impl<T: Argument> Argument for &[T] {
 }
 
 impl<T: Argument> Argument for Vec<T> {
+    fn value_count(&self) -> usize {
+        self.len()
+    }
+
     fn to_literal(&self) -> Option<String> {
         self.as_slice().to_literal()
     }
 }
 
 impl<T: Argument> Argument for &Vec<T> {
+    fn value_count(&self) -> usize {
+        self.len()
+    }
+
     fn to_literal(&self) -> Option<String> {
         self.as_slice().to_literal()
     }

@@ -125,6 +125,9 @@ impl ReadTx<'_> {
             .iter()
             .map(|statement| statement.error_context.unwrap_or(error_context))
             .collect();
+        if statements.iter().any(|statement| statement.is_large) {
+            self.allow_slow_transfer();
+        }
         let avoids_sorting = statements.iter().any(|statement| statement.avoids_sorting);
         let mut wires: Vec<_> = statements
             .into_iter()

@@ -28,6 +28,9 @@ pub(super) const ALLOW_SORTING: &str = "SET LOCAL enable_sort TO DEFAULT";
 /// A driver query with bound parameters.
 type BoundQuery = sqlx::query::Query<'static, Postgres, PgArguments>;
 
+/// From how many rows an answer, with its error texts, can take long on a slow link.
+pub(in crate::store) const MANY_ROWS: usize = 64;
+
 /// A statement that a transaction rewrites for the service's schema and sends.
 #[derive(Clone)]
 pub struct Statement {
@@ -42,6 +45,8 @@ pub struct Statement {
     scan_cutoff: Option<ScanCutoff>,
     /// See [`in_index_order`](Self::in_index_order).
     pub(super) avoids_sorting: bool,
+    /// Whether it asks about so many rows that its answer can take long on a slow link.
+    pub(super) is_large: bool,
     /// The timeout that it sets for later statements, if it sets one.
     pub(super) new_timeout: Option<Duration>,
     /// Overrides the error context of the batch that the statement is sent in.
@@ -68,6 +73,7 @@ pub(in crate::store) fn statement(query: Query) -> Statement {
         literals: Some(Vec::new()),
         scan_cutoff: None,
         avoids_sorting: false,
+        is_large: false,
         new_timeout: None,
         error_context: None,
     }
@@ -113,6 +119,7 @@ impl Statement {
     where
         V: Argument + Encode<'v, Postgres> + Type<Postgres>,
     {
+        self.is_large |= value.value_count() > MANY_ROWS;
         self.names.push(name);
         self.literals = self.literals.and_then(|mut literals| {
             literals.push(format!(

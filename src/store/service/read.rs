@@ -234,12 +234,13 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
     let exists = |name: &str| find(name).is_some();
     let is_granted = |name: &str| find(name).is_some_and(CatalogRelation::is_granted);
 
-    // Migration 23 creates this index, and the newest one drops this function.
+    // Migration 23 creates this index, and the probe lists this function only as the newest one
+    // defines it.
     let audit_schema = if !exists("operations") {
         AuditSchema::Missing
     } else if !exists("findings_probed_idx") {
         AuditSchema::Unreadable
-    } else if exists("abandon_request()") {
+    } else if !exists("needs_approval()") {
         AuditSchema::Outdated
     } else {
         AuditSchema::Current

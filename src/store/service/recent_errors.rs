@@ -180,5 +180,6 @@ async fn fetch_dead_letters(
         .param("limit", MAX_DEAD_LETTERS)
         .param("only_open", only_open)
         .param("shows_runs", shows_runs);
+    tx.allow_slow_transfer();
     tx.fetch_with_timeout(TIMEOUT, ERROR_CONTEXT, query).await
 }

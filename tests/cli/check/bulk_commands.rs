@@ -14,7 +14,7 @@ const FAILED: &str = "2";
 const PENDING: &str = "NULL";
 
 async fn set_up(db: &TestDatabase) {
-    db.execute(include_str!("../../fixtures/bulk_runs.sql"))
+    db.execute(include_str!("../../fixtures/rebuilds.sql"))
         .await;
     db.insert(Row::live_instance()).await;
 }

@@ -5,6 +5,7 @@ mod bulk_commands;
 mod failures;
 mod measures;
 mod plugin_output;
+mod printed_changes;
 mod states;
 mod unattended;
 

@@ -13,11 +13,11 @@ fn overview(db: &TestDatabase) -> Whizbang {
 }
 
 #[suite::test(quick, each_era(V0_4521, V0_8901))]
-async fn a_retry_that_has_been_due_for_a_day_needs_attention(db: TestDatabase) {
+async fn a_retry_that_has_been_due_for_hours_needs_attention(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
     let letter = || DeadLetter::outbox_without_stream().at("-5d");
-    db.insert(letter().column("next_recovery_at", time("-23h")))
+    db.insert(letter().column("next_recovery_at", time("-110m")))
         .await;
     db.insert(letter().needs_decision()).await;
     let held = db.insert(letter().on_hold()).await.to_string();
@@ -36,7 +36,7 @@ async fn a_retry_that_has_been_due_for_a_day_needs_attention(db: TestDatabase) {
     let shown = Whizbang::new(&db).args(["dlq", "show", &overdue]).run();
     shown.assert_stdout_contains("due for 5d");
     let due = Whizbang::new(&db).args(["dlq", "due"]).run();
-    due.assert_stderr_contains("due for over a day");
+    due.assert_stderr_contains("due for over two hours");
     let found = Whizbang::new(&db).args(["find", &overdue]).run();
     found.assert_stdout_contains("overdue");
     let retry = Whizbang::new(&db).args(["dlq", "retry-by-service", &overdue]);

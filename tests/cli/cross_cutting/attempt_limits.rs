@@ -41,7 +41,7 @@ fn field(output: &Output, name: &str) -> Vec<Value> {
 
 fn has_stuck_stream(db: &TestDatabase) -> bool {
     let is_reported = run(db, "check blocked-streams").status == 1;
-    let listed = field(&run(db, "stream blocked --stuck -o json"), "cause");
+    let listed = field(&run(db, "stream blocked --stuck -o json"), "why");
     assert_eq!(is_reported, listed.contains(&json!("retried-past-limit")));
     is_reported
 }

@@ -164,7 +164,8 @@ async fn find_advises_on_the_dead_letter_that_needs_a_person(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = |key: &str| with_payload(&json!({key: "SO-7"})).stream(stream);
     let closed = db.insert(letter("Reference").recovered()).await;
-    db.insert(letter("Order").error("deadlock").at("-2h")).await;
+    db.insert(letter("Order").error("deadlock").at("-90m"))
+        .await;
     db.insert(letter("Order").error("a bug").needs_decision().at("-1h"))
         .await;
 

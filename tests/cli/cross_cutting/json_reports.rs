@@ -17,13 +17,14 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
 /// Commands that this test skips, mostly because they print plain text or need their own server.
-const NO_REPORT: [&str; 14] = [
+const NO_REPORT: [&str; 15] = [
     "connect",
     "runner",
     "completions",
     "dlq export",
-    // The test schemas lack the service function for this command. Its own test creates one.
+    // The test schemas lack the service's functions for these. Their own tests create them.
     "dlq release-cohort",
+    "stream rebuild",
     "help",
     "man",
     "message report",
@@ -60,6 +61,7 @@ const ARGUMENTS: &[(&str, &str)] = &[
     ("stream show", "STREAM"),
     ("message show", "ROW"),
     ("dlq list", ""),
+    ("dlq list", "--work"),
     ("dlq show", "DEAD"),
     ("dlq groups", ""),
     ("dlq diff", "DEAD OTHER"),
@@ -462,12 +464,13 @@ fn check_report(report: &Value, context: &str) -> String {
         .unwrap_or_else(|| panic!("{context}: unknown kind {name}"));
     assert_eq!(report["version"], kind.version, "{context}");
 
-    let columns: Vec<&str> = kind
+    let mut columns: Vec<&str> = kind
         .columns
         .iter()
         .filter(|column| !column.table_only && !column.is_per_service)
         .map(|column| column.key)
         .collect();
+    columns.extend(kind.lists_messages().then_some("service"));
 
     let rows = report["data"]
         .as_array()

@@ -82,6 +82,7 @@ const SKIPPED_COMMANDS: &[&str] = &[
     "dlq note",
     "stream park",
     "stream unpark",
+    "stream rebuild",
     "stream set-aside",
     "stream erase",
     "dlq edit",

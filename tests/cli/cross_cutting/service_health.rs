@@ -257,7 +257,7 @@ async fn an_overdue_rewind_is_reported(db: TestDatabase) {
         .await;
     assert_eq!(fetch_lane(&db, stream)["state"], "stalled");
     assert_eq!(
-        fetch_rows(&db, &["stream", "blocked", "--stuck"])[0]["cause"],
+        fetch_rows(&db, &["stream", "blocked", "--stuck"])[0]["why"],
         "cursor-rewinding"
     );
 }
@@ -330,7 +330,7 @@ async fn an_item_without_an_event_body_is_reported_and_can_be_given_up() {
     db.execute("DELETE FROM wh_event_body").await;
     assert_reported(&db, "event-bodies", 1, stream, &item);
     assert_eq!(
-        fetch_rows(&db, &["stream", "blocked", "--stuck"])[0]["cause"],
+        fetch_rows(&db, &["stream", "blocked", "--stuck"])[0]["why"],
         "never-event-body-missing"
     );
 

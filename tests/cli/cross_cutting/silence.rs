@@ -2,6 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use uuid::Uuid;
+
 use super::failures::wait_for_sessions;
 use crate::saga::repair::{
     self, database_with_checkout, gated_config, logged_keys, open_gate, wait_for_script,
@@ -372,6 +374,9 @@ async fn a_server_that_keeps_finishing_statements_is_not_lost() {
 #[suite::test]
 async fn only_a_read_of_many_rows_may_be_idle_for_longer() {
     let db = database_with_dead_letters(1).await;
+    let letter: Uuid = db
+        .scalar("SELECT dead_letter_id FROM wh_dead_letters")
+        .await;
     let is_raised = "current_setting('idle_in_transaction_session_timeout') <> '15s'";
     replace_with_view(&db, "wh_dead_letters", is_raised).await;
     let count = |line: &str| {
@@ -383,4 +388,14 @@ async fn only_a_read_of_many_rows_may_be_idle_for_longer() {
     assert_eq!(count("dlq groups"), 1);
     assert_eq!(count("dlq list --limit 500"), 1);
     assert_eq!(count("dlq list"), 0);
+
+    let export = |other_count| {
+        let others = std::iter::repeat_with(Uuid::now_v7).take(other_count);
+        let ids = others.chain([letter]).map(|id| id.to_string());
+        let program = Whizbang::new(&db).by_owner().args(["dlq", "export"]);
+        program.args(ids).run().stderr
+    };
+    let is_missing = format!("no dead letter found for {letter}");
+    assert!(export(1).contains(&is_missing));
+    assert!(!export(100).contains(&is_missing));
 }

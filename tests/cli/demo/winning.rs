@@ -1,6 +1,7 @@
-//! Someone who only follows the screens of a small terminal can clear the demo's incident.
+//! Someone who only follows the first suggestions on a small terminal, as the README says, can
+//! clear the demo's incident.
 
-use std::collections::BTreeSet;
+use whizbang::testing::SuggestedCommand;
 
 use super::{Demo, query_count};
 use crate::support::command::Output;
@@ -8,28 +9,6 @@ use crate::support::redact::is_short_id;
 
 const ROWS: u16 = 24;
 const COLUMNS: u16 = 80;
-
-/// The changes that a person accepts if a screen suggests them.
-const DECISIONS: [&str; 9] = [
-    "demo work",
-    "replay --cause",
-    "replay --group",
-    "reconcile checkout --apply",
-    "saga compensate",
-    "promote",
-    "dlq hold",
-    "dlq give-up",
-    "invariant check",
-];
-
-/// The suggestions that change something, or wait for something, and that nobody has to follow.
-const DETOURS: [&str; 5] = [
-    "replay",
-    "retry",
-    "unpark",
-    "finding resolve",
-    "release-lease",
-];
 
 struct Player {
     demo: Demo,
@@ -55,13 +34,8 @@ impl Player {
 
         let output = terminal.finish();
         self.transcript += &format!("$ whizbang {line}\n{}\n", output.stdout);
-        let reports_violations = line == "invariant check" && output.status == 1;
         let left_some_out = line.starts_with("replay") && output.status == 3;
-        assert!(
-            output.status == 0 || reports_violations || left_some_out,
-            "{}",
-            self.transcript
-        );
+        assert!(output.status == 0 || left_some_out, "{}", self.transcript);
         output
     }
 
@@ -82,84 +56,31 @@ impl Player {
         output
     }
 
-    /// Follows the read-only suggestions from a command on, until some screen suggests a decision.
-    /// Nobody repeats the `previous` one.
-    fn find_decision(&mut self, first: &str, previous: &str) -> String {
-        let mut seen = BTreeSet::new();
-        let mut suggested = vec![first.to_owned()];
-
-        while !suggested.is_empty() {
-            suggested.retain(|line| line != previous && !is_trial(line));
-            let is_decision = |line: &&String| DECISIONS.iter().any(|it| line.starts_with(it));
-            if let Some(decision) = suggested.iter().find(is_decision) {
-                return decision.clone();
-            }
-
-            for line in std::mem::take(&mut suggested) {
-                let is_detour = DETOURS.iter().any(|start| line.starts_with(start));
-                if !is_detour && seen.insert(line.clone()) {
-                    let screen = self.look(&line);
-                    if line.starts_with("saga show")
-                        && let Some(replay) = find_saga_replay(&screen)
-                    {
-                        return replay;
-                    }
-                    suggested.extend(screen.next_steps().into_iter().map(str::to_owned));
-                }
-            }
-        }
-        panic!("`{first}` is a dead end:\n{}", self.transcript);
-    }
-
-    /// Deals with the first problem of the overview until none is left.
+    /// Takes the command beside the first problem, follows the first suggestions until one is a
+    /// change, and repeats that until no problem is left.
     fn play(&mut self) {
-        const MAX_DECISIONS: usize = 50;
+        const MAX_SUGGESTIONS: usize = 30;
 
-        let mut decision = String::new();
-        for _ in 0..MAX_DECISIONS {
-            let overview = self.look("overview").stdout;
-            let Some(problem) = overview.split(['●', '▲']).nth(1) else {
-                return;
-            };
-
-            // Two paid orders wait for a fix of the service, which nobody can deploy in the demo.
-            if problem.contains("is still critical") {
-                let acknowledge = problem.split('`').find(|it| it.contains("--ack")).unwrap();
-                self.run(acknowledge.strip_prefix("whizbang ").unwrap());
-                continue;
+        let mut followed_count = 0;
+        while let Some(problem) = self.look("overview").stdout.split(['●', '▲']).nth(1) {
+            let (_, command) = problem.split_once("  whizbang ").expect(&self.transcript);
+            let mut line = command.lines().next().unwrap().trim().to_owned();
+            loop {
+                followed_count += 1;
+                assert!(followed_count <= MAX_SUGGESTIONS, "{}", self.transcript);
+                if is_change(&line) {
+                    self.run(&line);
+                    break;
+                }
+                let screen = self.look(&line);
+                line = (*screen.next_steps().first().expect(&self.transcript)).to_owned();
             }
-
-            let mut commands = problem
-                .lines()
-                .filter_map(|line| Some(line.split_once("whizbang ")?.1));
-            decision = if is_replay_by_id(&decision) {
-                "demo work".to_owned()
-            } else {
-                self.find_decision(commands.next().unwrap(), &decision)
-            };
-            self.run(&decision);
         }
-        panic!("the incident doesn't end:\n{}", self.transcript);
     }
 }
 
-/// Finds the replay that a saga needs, if that is its watchdog's tick, which does no harm if it is
-/// late.
-fn find_saga_replay(screen: &Output) -> Option<String> {
-    let id = screen.next_steps().first()?.strip_prefix("dlq show ")?;
-    screen
-        .stdout
-        .contains("WatchdogTick")
-        .then(|| format!("replay {id}"))
-}
-
-fn is_replay_by_id(line: &str) -> bool {
-    line.strip_prefix("replay ").is_some_and(is_short_id)
-}
-
-/// A dry run decides nothing, and a canary waits for a service that the demo doesn't run.
-fn is_trial(line: &str) -> bool {
-    line.contains("--dry-run") || line.contains("--canary")
+fn is_change(line: &str) -> bool {
+    line == "demo work" || SuggestedCommand::new(line).outline().unwrap().is_change()
 }
 
 fn answer_to(line: &str) -> Option<&'static str> {

@@ -599,5 +599,5 @@ async fn several_services_are_merged_newest_first(db: TestDatabase) {
         single_service["data"].as_array().unwrap().len(),
         if shared { 6 } else { 3 }
     );
-    assert!(single_service["data"][0].get("service").is_none());
+    assert!(single_service["data"][0]["service"].is_string());
 }

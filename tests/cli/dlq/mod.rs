@@ -11,6 +11,7 @@ mod groups;
 mod histogram;
 mod import;
 mod list;
+mod new_errors;
 mod notes;
 mod purge;
 mod replaced;
@@ -22,6 +23,7 @@ mod statuses;
 mod sweep;
 mod time_order;
 mod totals;
+mod troubled;
 
 use serde_json::Value;
 

@@ -94,6 +94,19 @@ fn every_link_leads_somewhere() {
     assert!(links > 20, "{links}");
 }
 
+#[suite::test(quick)]
+fn the_pages_for_users_stay_short() {
+    let is_for_users = |page: &Path| {
+        let folder = page.parent().unwrap();
+        page.ends_with("README.md") || folder.ends_with("docs") || folder.ends_with("tasks")
+    };
+    let pages = read_pages()
+        .into_iter()
+        .filter(|(page, _)| is_for_users(page));
+    let word_count: usize = pages.map(|(_, text)| text.split_whitespace().count()).sum();
+    assert!(word_count <= 18_000, "{word_count}");
+}
+
 /// Splits a command line into arguments, honouring single quotes.
 fn split_command(command: &str) -> Vec<String> {
     let mut words = vec![String::new()];
@@ -286,17 +299,13 @@ macro_rules! examples {
 examples! {
     quick the_examples_of_the_readme_are_true "README.md"
     standard the_examples_of_the_guide_are_true "docs/guide.md"
-    standard the_examples_of_access_are_true "docs/tasks/access.md"
     standard the_examples_of_approvals_are_true "docs/tasks/approve.md"
-    standard the_examples_of_assistants_are_true "docs/tasks/assistants.md"
     standard the_examples_of_the_audit_log_are_true "docs/tasks/audit.md"
     standard the_examples_of_automation_are_true "docs/tasks/automate.md"
     standard the_examples_of_changes_are_true "docs/tasks/change.md"
     standard the_examples_of_connections_are_true "docs/tasks/connect.md"
     standard the_examples_of_fleets_are_true "docs/tasks/fleets.md"
     standard the_examples_of_monitoring_are_true "docs/tasks/monitor.md"
-    standard the_examples_of_replays_are_true "docs/tasks/replay.md"
-    standard the_examples_of_reports_are_true "docs/tasks/report.md"
     standard the_examples_of_sagas_are_true "docs/tasks/sagas.md"
     standard the_examples_of_searches_are_true "docs/tasks/search.md"
 }

@@ -1,4 +1,4 @@
-//! The demo on which the examples of a page run, with the roles, profiles and files that they name.
+//! The demo on which the examples of a page run, with the roles and profiles that they name.
 
 use std::fs;
 
@@ -32,14 +32,8 @@ impl Stage {
             let url = &stage.webhook.url;
             stage.config += &format!("[notify.team]\nurl = '{url}'\nformat = 'slack'\n");
         }
-        for (role, setting) in [("reader", ""), ("assistant", "redact = true\n")] {
-            if stage.page.contains(&format!("--profile {role}")) {
-                stage.create_role(role, "--read-only");
-                stage.config += &(stage.format_profile(role, role, "shop") + setting);
-            }
-        }
         if stage.page.contains("$ whizbang connect") {
-            stage.create_role("oncall", "");
+            stage.create_role("oncall");
         }
         if stage.page.contains("--fleet shop") {
             stage.create_fleet();
@@ -49,15 +43,6 @@ impl Stage {
 
     pub fn program(&self) -> Whizbang {
         let program = self.demo.command(&[]).config(&self.config);
-
-        // A block of TOML is a file if its first line is a comment with the file's name.
-        for block in self.page.split("```toml\n# ").skip(1) {
-            let (name, rest) = block.split_once('\n').unwrap();
-            if name.ends_with(".toml") && !name.contains('/') {
-                let (text, _) = rest.split_once("```").unwrap();
-                fs::write(program.home().join(name), text).unwrap();
-            }
-        }
 
         if !self.page.contains("$ whizbang connect") {
             return program.env("WHIZBANG_PROFILE", "demo");
@@ -98,10 +83,10 @@ impl Stage {
         shell(program, script).run().expect_status(0);
     }
 
-    fn create_role(&self, role: &str, flags: &str) {
+    fn create_role(&self, role: &str) {
         self.run_script(&format!(
             "psql -c 'CREATE ROLE {role} LOGIN'
-             whizbang migrate grants --profile demo --role {role} {flags} | psql -v ON_ERROR_STOP=1"
+             whizbang migrate grants --profile demo --role {role} | psql -v ON_ERROR_STOP=1"
         ));
     }
 

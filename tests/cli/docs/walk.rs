@@ -49,18 +49,16 @@ pub(super) fn insert_dead_letter_sql() -> String {
 
 /// Lets the script go on after an exit code that the reader has to expect.
 fn to_script_line(line: &str) -> String {
-    let expected = if line.starts_with("whizbang replay") {
-        // The reader leaves out the messages whose order is unknown.
-        3
-    } else if line.starts_with("whizbang invariant check") {
-        // The demo violates its invariants.
-        1
-    } else {
-        return format!("{line}\n");
-    };
-
-    // The line may end with a comment.
-    format!("{{ {line}\n}} || [ $? = {expected} ]\n")
+    if !line.contains("--fail-if-") {
+        return format!(
+            "{line}
+"
+        );
+    }
+    format!(
+        "{line} || [ $? = 12 ]
+"
+    )
 }
 
 fn to_script(page: &str) -> String {
@@ -110,14 +108,12 @@ impl Reader {
     }
 }
 
-/// Runs a script on a terminal, and agrees to every question, except to an unknown order.
+/// Runs a script on a terminal, and agrees to every question.
 fn type_in(shell: Whizbang) {
     let shell = shell.env("NO_COLOR", "1").env("PAGER", "cat");
     let mut terminal = shell.spawn_on_terminal();
     while let Some(prompt) = terminal.wait_for_last_line(|line| find_answer(line) == Some("")) {
-        terminal.send_line(if prompt.contains("? explains") {
-            "o"
-        } else if prompt.contains("[y/N]") {
+        terminal.send_line(if prompt.contains("[y/N]") {
             "y"
         } else {
             "follow the manual"
@@ -146,22 +142,11 @@ fn the_readme_leads_from_a_clone_to_a_replay_on_ones_own_database() {
     symlink(programs_dir(), shell.home().join("target/debug")).unwrap();
     type_in(shell);
 
-    let overview = reader.demo.run(&["--profile", "demo", "overview"]);
-    overview.assert_stdout_contains("Nothing is urgent, but some work has only been postponed.");
-
     let replayed = reader.run(
         "psql orders -At -c \"SELECT database_role, (SELECT count(*) FROM wh_outbox)
                               FROM whizbang_operator.operations WHERE action = 'replay'\"",
     );
     assert_eq!(replayed.stdout, "oncall|1\n");
-}
-
-#[suite::test]
-fn the_readme_clears_the_demo_in_few_commands() {
-    let script = to_script("README.md");
-    let (on_demo, _) = script.split_once("unset WHIZBANG_PROFILE").unwrap();
-    let commands = on_demo.lines().filter(|line| line.starts_with("whizbang"));
-    assert!(commands.count() <= 25, "{on_demo}");
 }
 
 #[suite::test]

@@ -61,8 +61,12 @@ async fn each_crontab_line_is_silent_on_a_healthy_service() {
 
     let programs = Path::new(env!("CARGO_BIN_EXE_whizbang")).parent().unwrap();
     let gate = read("deploy-gate.yml");
-    let gate = gate.split_once(" run: ").unwrap().1.trim();
-    let gate = format!("{gate} --profile monitor >/dev/null");
+    let mut steps = gate
+        .lines()
+        .filter_map(|line| line.split_once(" run: whizbang "));
+    let mut next_step = || format!("whizbang {} --profile monitor", steps.next().unwrap().1);
+    let gate = format!("{} >/dev/null", next_step());
+    let after_deploy = format!("STARTED=2026-01-01T00:00:00Z; {}", next_step());
     let run = |line: &str| {
         let line = line.replace("/etc/whizbang", FOLDER);
         let line = line.replace(" >/dev/null 2>&1", "");
@@ -91,6 +95,7 @@ async fn each_crontab_line_is_silent_on_a_healthy_service() {
     db.insert(poison.stream(stream).at("-32m").scheduled_in("4m"))
         .await;
     db.insert(Row::outbox().stream(stream).at("-31m")).await;
+    assert_eq!(run(&after_deploy).status.code(), Some(12));
     let monitor = &lines[0];
     for line in [monitor, &gate] {
         let output = run(line);

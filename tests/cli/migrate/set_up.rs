@@ -116,26 +116,24 @@ fn the_documented_steps_need_no_superuser() {
 }
 
 #[suite::test]
-fn only_a_role_that_does_not_own_the_service_is_warned_before_it_owns_the_audit_log() {
-    let server = ManagedServer::start();
-
-    for (role, is_warned) in [("database_owner", true), ("orders_owner", false)] {
-        let preview = server.shell(role, "whizbang migrate run --dry-run").stderr;
-        assert_eq!(
-            preview.contains("would own the audit log"),
-            is_warned,
-            "{preview}"
-        );
-    }
-}
-
-#[suite::test]
-fn the_owner_learns_how_to_take_the_audit_log_back() {
+fn an_on_call_role_owns_the_audit_log_only_on_purpose_and_can_give_it_back() {
     let server = ManagedServer::start();
     let allow = "psql -c 'CREATE ROLE oncall LOGIN' -c 'GRANT CREATE ON DATABASE orders TO oncall'";
     server.shell("postgres", allow).expect_status(0);
     let migrate = "whizbang migrate run --reason x --yes";
-    server.shell("oncall", migrate).expect_status(0);
+
+    let refusal = server.shell("oncall", migrate).expect_status(9);
+    refusal.assert_stderr_contains("belong to role orders_owner");
+    refusal.assert_stderr_contains("migrate plan");
+    let is_absent = "psql -At -c \"SELECT to_regnamespace('whizbang_operator') IS NULL\"";
+    assert_eq!(
+        server.shell("oncall", is_absent).stdout,
+        "t
+"
+    );
+
+    let on_purpose = "whizbang migrate plan | psql -v ON_ERROR_STOP=1";
+    server.shell("oncall", on_purpose).expect_status(0);
 
     let denied = server.shell("orders_owner", migrate).expect_status(9);
     denied.assert_stderr_contains("role oncall owns the audit log");

@@ -71,8 +71,8 @@ async fn a_critical_check_is_named_although_nothing_needs_a_decision(db: TestDat
     )
     .await;
     let with_warning = run(&db, "overview");
-    with_warning.assert_stdout_contains("▲");
-    with_warning.assert_stdout_contains("● `whizbang check` is still critical");
+    with_warning.assert_stdout_contains("▲ 1 message keeps failing");
+    with_warning.assert_stdout_contains("▲ `whizbang check` is still critical");
 }
 
 #[suite::test]

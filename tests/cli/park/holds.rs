@@ -116,7 +116,7 @@ async fn a_parked_message_is_neither_a_failure_nor_due_in_a_distant_year(db: Tes
 
     let shown = list(&db, &format!("message show {}", ids[0]));
     assert_eq!(shown[0]["work_rows"][0]["scheduled_for"], "infinity");
-    assert_eq!(list(&db, "stream blocked")[0]["cause"], "parked");
+    assert_eq!(list(&db, "stream blocked")[0]["why"], "parked");
     assert_eq!(list(&db, "poison histogram").len(), 0);
     for line in [
         "overview".to_owned(),

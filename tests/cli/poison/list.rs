@@ -312,11 +312,11 @@ async fn a_row_that_no_claim_finishes_never_dies(db: TestDatabase) {
     let item = || {
         let item = Row::perspective_event()
             .stream(stream)
-            .attempts(12)
+            .attempts(10)
             .failed("boom");
 
         if db.era() >= Era::V0_2603 {
-            item.failures(12)
+            item.failures(11)
         } else {
             item
         }
@@ -326,6 +326,9 @@ async fn a_row_that_no_claim_finishes_never_dies(db: TestDatabase) {
 
     assert_eq!(listed_row(&db, dies, &[])["dies_in"], "0s");
     assert_eq!(listed_row(&db, without_event, &[])["dies_in"], Value::Null);
+
+    let past_limit = db.insert(Row::outbox().attempts(15).failed("boom")).await;
+    assert_eq!(listed_row(&db, past_limit, &[])["dies_in"], Value::Null);
 }
 
 #[suite::test(any_era)]

@@ -1,5 +1,6 @@
 //! `poison`: poison candidates and failed work rows.
 
+mod crash_loop;
 mod filters;
 mod histogram;
 mod list;

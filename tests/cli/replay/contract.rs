@@ -123,7 +123,7 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     );
 }
 
-// From 0.2624.0 on, only the service requeues inbox messages.
+// From 0.2624.0 on, inbox messages return through the service's store (see received.rs).
 #[suite::test(quick, each_era(V0_962, V0_1024, V0_2603))]
 async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
     let message = Uuid::now_v7();

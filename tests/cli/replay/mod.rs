@@ -18,6 +18,7 @@ mod placement;
 mod races;
 mod received;
 mod receptors;
+mod redeliver;
 mod resend;
 mod restored_columns;
 mod shared_table;

@@ -187,7 +187,7 @@ async fn another_services_dead_letter_is_refused(db: TestDatabase) {
     );
 }
 
-// From 0.2624.0 on, only the service requeues inbox messages.
+// From 0.2624.0 on, inbox messages return through the service's store (see received.rs).
 #[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn a_message_that_only_another_service_received_is_refused(db: TestDatabase) {
     add_second_service(&db).await;
@@ -231,7 +231,7 @@ async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDataba
     assert_eq!(expect_done_item(&db, letter, &[])["after"]["owner"], "own");
 }
 
-// From 0.2624.0 on, only the service requeues inbox messages.
+// From 0.2624.0 on, inbox messages return through the service's store (see received.rs).
 #[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;

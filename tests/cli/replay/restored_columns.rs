@@ -86,7 +86,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
     }
 }
 
-// From 0.2624.0 on, only the service requeues inbox messages.
+// From 0.2624.0 on, inbox messages return through the service's store (see received.rs).
 #[suite::test(each_era(V0_962, V0_1024, V0_2603))]
 async fn a_promoted_inbox_row_comes_back_as_it_was(db: TestDatabase) {
     let original = Row::inbox()
@@ -396,7 +396,7 @@ async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
     );
 }
 
-// From 0.2624.0 on, only the service requeues inbox messages.
+// From 0.2624.0 on, inbox messages return through the service's store (see received.rs).
 #[suite::test(any_era(V0_962, V0_1024, V0_2603))]
 async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase) {
     db.insert(Row::unrelated_stored_event()).await;
@@ -437,7 +437,7 @@ async fn a_lost_tenant_scope_needs_allow_lossy(db: TestDatabase) {
     }
 }
 
-// From 0.2624.0 on, only the service requeues inbox messages.
+// From 0.2624.0 on, inbox messages return through the service's store (see received.rs).
 #[suite::test(each_era(V0_962, V0_1024, V0_2603))]
 async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: TestDatabase) {
     for (age, kept) in [("-80h", true), ("-90h", false)] {

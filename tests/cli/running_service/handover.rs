@@ -1,4 +1,4 @@
-//! Inbox messages, which only the service can requeue from 0.2624.0 on.
+//! Inbox messages, which are handed to the service if only it can rebuild them.
 
 use serde_json::Value;
 

@@ -298,7 +298,7 @@ async fn an_inbox_message_without_a_stream_may_never_run(db: TestDatabase) {
     let mut service = LivingService::start(&db).await;
     let streamless = Row::inbox().column("stream_id", Value::Null);
     let id = db.insert(streamless.column("is_event", false)).await;
-    run(&db, "overview").assert_stdout_contains("Nothing needs attention");
+    run(&db, "overview").assert_stdout_contains("No message is stuck or needs a decision");
 
     service.run_for(40).await;
 

@@ -298,6 +298,15 @@ async fn a_replay_for_an_ended_saga_is_refused_even_if_the_saga_is_not_configure
         "{refusal}"
     );
     assert_eq!(contents().await, before);
+
+    let event = db.insert(Row::stored_event(of_ended, 1)).await;
+    db.insert(Row::deduplication(event, 1)).await;
+    let redelivery = run(
+        &db,
+        "",
+        &["replay", &event.to_string(), "--redeliver", "--dry-run"],
+    );
+    assert_eq!(rows(redelivery)[0]["code"], "saga-closed");
 }
 
 /// Inserts a saga of three items that last changed an hour ago. `fields` are added to its document.

@@ -97,7 +97,7 @@ async fn a_stalled_projection_is_listed(db: TestDatabase) {
 
     let row = &report["data"][0];
     assert_eq!(row["stream_id"], json!(stream));
-    assert_eq!(row["cause"], "never-event-missing");
+    assert_eq!(row["why"], "never-event-missing");
     assert_eq!(row["stalled"], true);
 }
 
@@ -164,7 +164,7 @@ async fn streams_with_a_live_lease_are_listed_on_request(db: TestDatabase) {
 
     assert_eq!(run(&db, &["stream", "blocked"])["data"], json!([]));
     assert_eq!(
-        run(&db, &["stream", "blocked", "--working"])["data"][0]["cause"],
+        run(&db, &["stream", "blocked", "--working"])["data"][0]["why"],
         "live-lease"
     );
 }

@@ -194,5 +194,5 @@ async fn causes_are_shown_to_a_role_that_may_not_read_our_records(db: TestDataba
         reader(&["stream", "blocked", &stream.to_string()])["data"][0]["cause"],
         "parked"
     );
-    assert_eq!(reader(&["stream", "blocked"])["data"][0]["cause"], "parked");
+    assert_eq!(reader(&["stream", "blocked"])["data"][0]["why"], "parked");
 }

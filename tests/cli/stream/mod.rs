@@ -12,6 +12,7 @@ mod inbox_chain;
 mod odd_rows;
 mod outbox;
 mod perspective;
+mod rebuild;
 mod screens;
 mod show;
 mod streamless_rows;

@@ -143,7 +143,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
         heads,
         [(&json!(odd), &json!(stream)), (&json!(good), &json!(other))]
     );
-    assert_eq!(blocked[0]["cause"], Value::Null, "nothing is claimed of it");
+    assert_eq!(blocked[0]["why"], Value::Null, "nothing is claimed of it");
     output.assert_stderr_contains(&odd.to_string());
 
     let output = json_output(&db, &["stream", "show", &stream.to_string()]);
@@ -236,7 +236,7 @@ async fn an_at_most_once_occurrence_is_recognized_in_any_key_spelling(db: TestDa
     db.insert(occurrence("-9m").failed("boom").parked()).await;
     db.insert(occurrence("-8m")).await;
     assert_eq!(
-        run(&db, &["stream", "blocked"])["data"][0]["cause"],
+        run(&db, &["stream", "blocked"])["data"][0]["why"],
         "at-most-once"
     );
 

@@ -121,8 +121,9 @@ pub(super) enum PreviewDetail {
 impl PreviewDetail {
     pub fn for_people(action: ChangeAction, settings: &Settings) -> Self {
         let judge = settings.judge.if_known();
-        // An edit is itself the answer to the error.
-        let repeats_attempt = action.runs_messages() && action != ChangeAction::Edit;
+        // An edit is itself the answer to the error, and a stored event has no error.
+        let repeats_attempt = action.runs_messages()
+            && !matches!(action, ChangeAction::Edit | ChangeAction::Redeliver);
         Self::Description(judge.filter(|_| repeats_attempt).cloned())
     }
 }

@@ -45,6 +45,7 @@ use crate::store::service::messages::subjects;
 use crate::store::service::messages::{rejections, rerun};
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::service_settings;
+use crate::store::service::streams::rebuilds;
 
 /// The plan for replaying one dead letter.
 #[derive(Clone, Debug)]
@@ -271,6 +272,7 @@ impl<'a> ReplayPlanner<'a> {
             options,
             rules: ReplayRules {
                 has_several_services: tx.capabilities().services.len() > 1,
+                can_rebuild: rebuilds::are_supported(tx),
                 max_incarnations: options.failure_limit(),
                 reset_observations: options.reset_observations,
                 now: tx.now(),

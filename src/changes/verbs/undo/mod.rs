@@ -127,6 +127,8 @@ fn explain_missing_undo(action: ChangeAction) -> &'static str {
     match action {
         ChangeAction::Purge => "there is a separate command for restoring dead letters",
         ChangeAction::Erase => "no copy was kept",
+        ChangeAction::Redeliver => "the receptors run at once",
+        ChangeAction::Rebuild => "the service keeps no copy of the earlier read models",
         ChangeAction::SetAside => "the messages return with the one that blocks them",
         ChangeAction::Restore => "only a purge can remove the finished dead letters it restored",
         ChangeAction::Undo => "only the original command can repeat the change",
@@ -173,7 +175,11 @@ fn suggest_alternative(action: ChangeAction, id: Uuid, parameters: &Value) -> St
             }
             None => format!("{list} shows what was done"),
         },
-        ChangeAction::Compensate | ChangeAction::Complete | ChangeAction::Reconcile => {
+        ChangeAction::Compensate
+        | ChangeAction::Complete
+        | ChangeAction::Reconcile
+        | ChangeAction::Redeliver
+        | ChangeAction::Rebuild => {
             format!("{show} shows what was done")
         }
         ChangeAction::Policy => format!(
@@ -229,6 +235,8 @@ impl UndoMethod {
             | ChangeAction::ReleaseCohort => Some(Self::RestoreDeadLetter),
             ChangeAction::Import => Some(Self::RemoveDeadLetter),
             ChangeAction::Purge
+            | ChangeAction::Redeliver
+            | ChangeAction::Rebuild
             | ChangeAction::SetAside
             | ChangeAction::Erase
             | ChangeAction::Restore

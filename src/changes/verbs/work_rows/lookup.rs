@@ -8,6 +8,7 @@ use super::followers::StreamQueues;
 use crate::base::instant::Instant;
 use crate::changes::Locks;
 use crate::domain::change::{ChangeAction, ItemTarget, PlannedItem};
+use crate::domain::diagnosis::InstanceFacts;
 use crate::domain::objection::{Objection, ObjectionCode, Warning};
 use crate::domain::other_id::{OtherId, not_found_message};
 use crate::domain::recorded::Recorded;
@@ -49,7 +50,7 @@ pub(super) async fn locate(
     table: Option<WorkTable>,
 ) -> Result<Vec<PlannedItem<WorkRow>>> {
     let mut rows_by_id = fetch_rows(tx, ids, table).await?;
-    let live_instances = BTreeSet::new();
+    let live_instances = Vec::new();
     let now = tx.now();
     Ok(ids
         .iter()
@@ -96,7 +97,8 @@ pub(super) async fn find(
         .filter(|id| !dead_letter_matches.contains_key(id))
         .collect();
     let other_matches = other_ids::find(tx, &unmatched).await?;
-    let live_instances = instances::fetch_live_ids(tx).await?;
+    let mut live_instances = instances::list(tx).await?;
+    live_instances.retain(|instance| instance.live);
 
     let mut planned = Vec::with_capacity(ids.len());
     for &id in ids {
@@ -173,7 +175,7 @@ fn describe_unknown_id(
 fn plan_row(
     id: Uuid,
     mut rows: Vec<(WorkTable, DecodedRow<WorkRow>)>,
-    live_instances: &BTreeSet<Uuid>,
+    live_instances: &[InstanceFacts],
     now: Instant,
 ) -> PlannedItem<WorkRow> {
     let tables: Vec<_> = rows.iter().map(|(table, _)| table.name()).collect();
@@ -226,10 +228,15 @@ fn plan_row(
     let may_be_running = row.is_leased(now) && !row.awaits_stream_head();
     if may_be_running
         && let Some(holder) = row.instance_id
-        && live_instances.contains(&holder)
+        && let Some(instance) = live_instances.iter().find(|it| it.instance_id == holder)
     {
-        let message = format!("live instance {holder} is working on it");
-        objections.push(Objection::unless("--steal", ObjectionCode::Leased, message));
+        let leased = |message| Objection::unless("--steal", ObjectionCode::Leased, message);
+        objections.push(if instance.is_probably_dead {
+            leased(format!("Instance {holder} holds it, but is probably dead."))
+                .with_plural("The instances that hold them are probably dead.")
+        } else {
+            leased(format!("live instance {holder} is working on it"))
+        });
         warnings.push(Warning::new(
             format!("Instance {holder} may overwrite this change when it reports its result."),
             "Their instances may overwrite this change when they report their results.",

@@ -9,13 +9,12 @@ use crate::base::instant::Instant;
 use crate::base::message_type::MessageType;
 use crate::base::text::counted;
 use crate::domain::change::{ItemOutcome, ItemResult, PlannedItem};
+use crate::domain::circuit_breaker::end_pause;
 use crate::domain::circuit_breaker::renewal::{self, ParkEvent, PausedMessage, TRIAL_TIME};
 use crate::domain::effect::Effect;
 use crate::domain::objection::Warning;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::invocation::shell::quote_argument;
-use crate::invocation::suggest::command;
 use crate::store::service::work_rows::pauses;
 use crate::store::service::writes::{schedules, set_aside};
 use crate::store::{AuditedTx, ReadTx};
@@ -67,7 +66,7 @@ pub async fn warn_about_remaining_pauses<F>(
 ) -> Result<()> {
     for queued_type in pauses::find_left_by_undo(tx, operation).await? {
         let name = MessageType::new(&queued_type.name).short();
-        let resume = command!("unpark --paused --type {}", quote_argument(&name));
+        let resume = end_pause(&queued_type.name);
         let warning = Warning::general(format!(
             "Other runs of the circuit breaker have paused more {name} messages. To resume those \
              too, run {resume}."

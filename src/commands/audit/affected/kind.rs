@@ -7,6 +7,7 @@ use crate::output::format::{
 };
 use crate::reporting::columns::MESSAGE;
 use crate::reporting::error_cells::error_cell;
+use crate::reporting::message_fields::{HEADLINE, MESSAGE_TYPE, TYPE, headline_cell, type_cell};
 
 pub(super) const TABLE: &[Field<InService<AffectedMessage>>] = &fields!(|row| {
     "ID": row.recorded.id(),
@@ -17,12 +18,14 @@ pub(super) const TABLE: &[Field<InService<AffectedMessage>>] = &fields!(|row| {
 });
 
 fn outcome_cell(message: &AffectedMessage) -> Cell {
-    use OutcomeLabel::{Applied, FailedAgain, Gone, HandedToReceptors, Sent, Waiting};
+    use OutcomeLabel::{FailedAgain, Gone, HandedToProjection, HandedToReceptors, Sent, Waiting};
 
     let outcome = message.outcome();
     match message.label() {
         Some(FailedAgain) => Cell::text(outcome).toned(Tone::Urgent),
-        Some(Sent | HandedToReceptors | Applied | Waiting | Gone) if message.may_be_late() => {
+        Some(Sent | HandedToReceptors | HandedToProjection | Waiting | Gone)
+            if message.may_be_late() =>
+        {
             Cell::text(format!("{outcome}, possibly late")).toned(Tone::Warning)
         }
         _ => Cell::text(outcome),
@@ -51,14 +54,13 @@ pub static KIND: ReportKind<InService<AffectedMessage>> = ReportKind {
         [locates_payload(PayloadSource::ServiceOrAuditLog)] message_id: row.recorded.message_id,
         /// stream ID
         stream_id: row.recorded.stream_id,
-        /// message type, or the perspective name for a projection
-        [strip_namespace] message_type: row.recorded.message_type,
+        MESSAGE_TYPE: row.recorded.message_type,
         /// tenant
         tenant: row.recorded.tenant,
         /// done, skipped, failed or pending
         result: row.recorded.result.as_str(),
-        /// sent (to the transport), handed to receptors or applied (by its projection), of which
-        /// only the last proves success; left the queue, maybe deleted, failed again, waiting,
+        /// sent (to the transport), handed to receptors or handed to projection, none of which
+        /// proves success; left the queue, maybe deleted, failed again, waiting,
         /// parked, blocked, not requeued, deleted, undone or unknown; the status of its dead
         /// letter, such as needs-decision; or its result, if it wasn't changed
         outcome: row.outcome(),
@@ -67,6 +69,8 @@ pub static KIND: ReportKind<InService<AffectedMessage>> = ReportKind {
         possibly_late: row.recorded.may_be_late.map(|_| row.may_be_late()),
         /// the new error, or else what explains the outcome
         detail: detail_cell(row),
+        TYPE: type_cell(row.recorded.message_type.as_deref()),
+        HEADLINE: headline_cell(row.detail().filter(|_| row.has_failed_again())),
     }),
     id: "message_id",
     shape: ReportShape::Table(TABLE),

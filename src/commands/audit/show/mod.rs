@@ -474,6 +474,14 @@ async fn is_worth_undoing(context: &mut Context<'_>, operation: &AuditedOperatio
     if !has_effect || !action.can_be_undone() || !context.console.layout().is_human_readable() {
         return false;
     }
+    // People come here to read why a colleague has stopped a message.
+    let is_stop = matches!(
+        action,
+        ChangeAction::Park | ChangeAction::Hold | ChangeAction::Promote
+    );
+    if is_stop && context.reader().name != operation.actor {
+        return false;
+    }
     // Ending the hold of a compensation would let a message undo it.
     if operation.is_part_of_repair {
         return false;

@@ -22,15 +22,21 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    self, ColumnSelection, InService, NextStep, PayloadSource, ReportKind, ReportShape, fields,
+    self, ColumnLookup, ColumnSelection, InService, NextStep, PayloadSource, ReportKind,
+    ReportShape, fields,
 };
 use crate::reporting::error_cells::error_cell;
 use crate::reporting::listing::{self, PageArgs, PageStart};
-use crate::reporting::verdicts::judge_dead_letters;
+use crate::reporting::message_fields::{
+    EVENT_ID, EVENT_TYPE, HEADLINE, MESSAGE_TYPE, PageContents, TENANT, TYPE, headline_cell,
+    type_cell,
+};
+use crate::reporting::verdicts::{CAUSE, cause_cell, judge_dead_letters};
 use crate::session::context::Context;
 use crate::store::service::dead_letters::campaigns;
 use crate::store::service::dead_letters::due::{self, DuePosition};
 use crate::store::service::health::instances;
+use crate::store::service::messages::contents::MessageContents;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{DecodedRow, ReadTx};
 
@@ -105,10 +111,17 @@ pub struct DueDeadLetterRow {
     letter: DeadLetter,
     due_at: Instant,
     next: NextRecovery,
+    judgement: Option<Judgement>,
+    contents: MessageContents,
 }
 
 impl DueDeadLetterRow {
-    fn new(letter: DeadLetter, now: Instant) -> Self {
+    fn new(
+        letter: DeadLetter,
+        judgement: Option<Judgement>,
+        contents: &PageContents,
+        now: Instant,
+    ) -> Self {
         // A dead letter without a recovery time is due at once, even if its dead-letter time is in
         // the future.
         let due_at = letter
@@ -117,6 +130,8 @@ impl DueDeadLetterRow {
         Self {
             due_at,
             next: letter.next_recovery,
+            judgement,
+            contents: contents.of(letter.dead_letter_id),
             letter,
         }
     }
@@ -145,10 +160,7 @@ impl CursorKey for DueCursor {
 }
 
 impl listing::PagedList for DueListing {
-    type Row = (
-        DuePosition,
-        DecodedRow<(DueDeadLetterRow, Option<Judgement>)>,
-    );
+    type Row = (DuePosition, DecodedRow<DueDeadLetterRow>);
     type Line = DueDeadLetterRow;
     type Key = DueCursor;
 
@@ -161,7 +173,7 @@ impl listing::PagedList for DueListing {
         tx: &mut ReadTx<'_>,
         after: Option<&PageStart<DueCursor>>,
         limit: i64,
-        _columns: &ColumnSelection,
+        columns: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
         let now = tx.now();
         let rules = tx.rules();
@@ -175,23 +187,25 @@ impl listing::PagedList for DueListing {
         let (positions, rows): (Vec<DuePosition>, Vec<DecodedRow<DeadLetter>>) =
             listed.into_iter().unzip();
 
-        let needs_verdicts = !self.filter.messages.classes.is_empty();
+        let ids = positions.iter().map(|position| position.dead_letter_id);
+        let contents = PageContents::fetch(tx, columns, ids, []).await?;
+        let needs_verdicts =
+            columns.needs(ColumnLookup::Verdict) || !self.filter.messages.classes.is_empty();
         let judgements =
             judge_dead_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
-        let rows = rows
-            .into_iter()
-            .zip(judgements)
-            .map(|(row, judgement)| row.map(|row| (DueDeadLetterRow::new(row, now), judgement)));
+        let rows = rows.into_iter().zip(judgements).map(|(row, judgement)| {
+            row.map(|row| DueDeadLetterRow::new(row, judgement, &contents, now))
+        });
 
         Ok(positions.into_iter().zip(rows).collect())
     }
 
     fn matches_filter(&self, (_, row): &Self::Row) -> bool {
         match row {
-            DecodedRow::Read((row, judgement)) => self
+            DecodedRow::Read(row) => self
                 .filter
                 .messages
-                .admits(row.letter.error_text.as_deref(), judgement.as_ref()),
+                .admits(row.letter.error_text.as_deref(), row.judgement.as_ref()),
             DecodedRow::Unreadable(_) => !self.filter.messages.has_client_side_conditions(),
         }
     }
@@ -213,11 +227,11 @@ impl listing::PagedList for DueListing {
     }
 
     fn to_line(&self, (_, row): Self::Row) -> DecodedRow<DueDeadLetterRow> {
-        row.map(|(due, _)| due)
+        row
     }
 
     fn on_row_shown(&mut self, (_, row): &Self::Row) {
-        let due = row.as_read().map(|(due, _)| due);
+        let due = row.as_read();
         self.shown
             .add(due.and_then(|due| policy_step(&due.letter, due.next)));
         self.shown.has_overdue |= due.is_some_and(|due| due.letter.overdue_since.is_some());
@@ -286,7 +300,7 @@ fn attempt_label(step: PolicyStep) -> Option<String> {
 
 pub static KIND: ReportKind<InService<DueDeadLetterRow>> = ReportKind {
     name: "due-dead-letters",
-    version: 1,
+    version: 2,
     doc: "One dead letter that the service will recover automatically",
     columns: &fields!(|due| {
         InService::SERVICE,
@@ -303,8 +317,7 @@ pub static KIND: ReportKind<InService<DueDeadLetterRow>> = ReportKind {
         failure_reason: due.letter.failure_reason.to_string(),
         /// source: outbox, inbox, perspective or broker
         table: due.letter.source_table.short_name(),
-        /// message type; perspective_event for a projection
-        [strip_namespace] message_type: due.letter.message_type,
+        MESSAGE_TYPE: due.letter.subject_name(),
         /// number of attempts before it was dead-lettered
         attempts: due.letter.attempts,
         /// when the message was dead-lettered
@@ -323,6 +336,12 @@ pub static KIND: ReportKind<InService<DueDeadLetterRow>> = ReportKind {
         generation: due.letter.generation,
         /// first 4,000 characters of the error
         error: error_cell(due.letter.error_text.as_deref()),
+        CAUSE: cause_cell(due.judgement.as_ref()),
+        TENANT: due.contents.tenant,
+        TYPE: type_cell(due.letter.subject_name()),
+        HEADLINE: headline_cell(due.letter.error_text.as_deref()),
+        EVENT_ID: due.contents.event_id,
+        EVENT_TYPE: type_cell(due.contents.event_type.as_deref()),
     }),
     id: "dead_letter_id",
     shape: ReportShape::Table(TABLE),

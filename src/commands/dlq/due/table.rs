@@ -83,7 +83,7 @@ impl DueTotals {
             .collect();
         if self.has_overdue {
             sentences.push(format!(
-                "The oldest has been due for over a day, so {RECOVERY_IS_BEHIND}."
+                "The oldest has been due for over two hours, so {RECOVERY_IS_BEHIND}."
             ));
         }
         (!sentences.is_empty()).then(|| sentences.join(" "))

@@ -10,7 +10,7 @@ use super::table::{
     CAUSE, COUNT, GROUP, NOW, QUEUED, TableStyle, activity_cell, describe_failing_groups,
     error_summary_cell, format_causes,
 };
-use super::{DlqGroupsArgs, ErrorLine, choose_details, fetch_groups, kind};
+use super::{DlqGroupsArgs, ErrorLine, choose_details, fetch_groups, judge_new_errors, kind};
 use crate::base::instant::Instant;
 use crate::commands::dlq::totals::DecisionCounts;
 use crate::domain::judgement::ErrorCause;
@@ -55,12 +55,11 @@ impl DlqGroupsArgs {
 
         let mut answers = fleet.run_on_all(async |context| {
             partial_reads::choose_depth(context, layout.is_human_readable())?;
-            let filter = self.to_filter(context)?.open_by_default();
+            let filter = self.with_default_status(self.to_filter(context)?);
 
             // An error that is rare in each service may be the most frequent of the fleet, so
             // `--limit` is applied after merging.
-            let groups_by_schema =
-                fetch_groups(context, &filter, i64::MAX, self.work, details).await?;
+            let groups_by_schema = fetch_groups(context, &self, &filter, i64::MAX, details).await?;
             let mut rows = Vec::new();
             for (schema, groups) in groups_by_schema {
                 let lines = groups.into_lines().lines.into_iter();
@@ -99,6 +98,11 @@ impl DlqGroupsArgs {
             ("total".to_owned(), json!(total)),
         ]);
         fleet.emit(&KIND, &groups, summary)?;
+        if self.fail_if_new_since.is_some() {
+            let (verdict, status) = judge_new_errors(group_count);
+            fleet.console.note(&verdict);
+            return Ok(status);
+        }
 
         if total > 0 && layout.shows_screen() {
             let counts = DecisionCounts {

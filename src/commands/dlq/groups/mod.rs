@@ -16,16 +16,24 @@ pub use self::kind::KIND;
 use self::suggestions::{GroupAdvisor, TableExtent};
 use self::table::{TableStyle, describe_failing_groups, describe_mixed_groups};
 use super::totals::{self, DecisionCounts};
+use crate::base::instant::Instant;
 use crate::base::sentences::list_in_prose;
 use crate::base::text::counted;
 use crate::domain::dead_letter_status::DeadLetterTotals;
 use crate::domain::error_activity::{ActivitySummary, ErrorActivity, RecentErrors};
-use crate::domain::filter::{DeadLetterFilter, WorkFilter};
-use crate::domain::signature::{ErrorSignature, signature};
+use crate::domain::filter::DeadLetterFilter;
+use crate::domain::new_errors::ErrorAge;
+use crate::domain::outcome::THROWN_ONLY_IN_LOG;
+use crate::domain::signature::{ErrorGroupKey, ErrorSignature, signature};
 use crate::domain::status_filter::StatusFilter;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFilterArgs;
-use crate::output::format::{Cell, ColumnLookup, Format, InService, Layout, ReportKind, Summary};
+use crate::flags::suggested_filter::FilterFlag;
+use crate::flags::time::parse_bound;
+use crate::invocation::suggest::command;
+use crate::output::format::{
+    Cell, ColumnLookup, Format, InService, Layout, NextStep, ReportKind, Summary,
+};
 use crate::reporting::histogram::GroupLimitArgs;
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -46,6 +54,14 @@ pub struct DlqGroupsArgs {
     /// Also count failed work rows with the same error
     #[arg(long)]
     work: bool,
+    /// List only the errors that have occurred since this time, in dead letters or queues, and that no
+    /// row shows earlier; exit with 12 if there are any
+    #[arg(
+        long,
+        value_name = "TIME|DURATION",
+        conflicts_with_all = ["statuses", "generations", "newer_than", "older_than"]
+    )]
+    fail_if_new_since: Option<String>,
     #[command(flatten)]
     filter: DeadLetterFilterArgs,
     #[command(flatten)]
@@ -57,6 +73,8 @@ pub struct DlqGroupsArgs {
 struct FailedRows {
     count: i64,
     error: Option<String>,
+    /// Only `--fail-if-new-since` determines this.
+    age: ErrorAge,
 }
 
 type FailedByError = BTreeMap<Option<ErrorSignature>, FailedRows>;
@@ -90,7 +108,10 @@ impl DlqGroupsArgs {
         self.filter.messages.warn_about_mistakes(context.console);
         let details = choose_details(context.console.layout(), &KIND)?;
         let requested = self.to_filter(context)?;
-        let filter = requested.clone().open_by_default();
+        let filter = self.with_default_status(requested.clone());
+        if self.fail_if_new_since.is_some() {
+            return self.report_new_errors(context, &filter, details).await;
+        }
 
         let mut list = GroupList::default();
         let shows_decisions =
@@ -156,6 +177,45 @@ impl DlqGroupsArgs {
         Ok(status)
     }
 
+    async fn report_new_errors(
+        &self,
+        context: &mut Context<'_>,
+        filter: &DeadLetterFilter,
+        details: GroupDetails,
+    ) -> Result<ExitStatus> {
+        let mut list = self.fetch_list(context, filter, details).await?;
+        context.update_layout();
+        TableStyle::choose(context.console.layout(), &mut list.rows);
+
+        if !list.rows.is_empty() || !context.console.layout().shows_screen() {
+            list.emit(context)?;
+        }
+        let (verdict, status) = judge_new_errors(list.group_count as usize);
+        context.console.note(&verdict);
+
+        if let Some(line) = list.rows.first() {
+            let group = [ErrorGroupKey(line.signature)];
+            let flags = self.filter.to_suggestion().with(FilterFlag::Group, group);
+            let show = match line.work_rows {
+                Some(0) => command!("dlq list{flags} --status open,closed"),
+                _ => command!("dlq list{flags} --work"),
+            };
+            let show = show.for_service(line.service.as_str());
+            context
+                .console
+                .suggest([NextStep::new(&show, "list the first group")]);
+        }
+        Ok(status)
+    }
+
+    /// Selects the open dead letters by default. A closed one still shows that its error is known.
+    fn with_default_status(&self, filter: DeadLetterFilter) -> DeadLetterFilter {
+        match self.fail_if_new_since {
+            Some(_) => filter,
+            None => filter.open_by_default(),
+        }
+    }
+
     fn to_filter(&self, context: &Context<'_>) -> Result<DeadLetterFilter> {
         let filter = self.filter.clone().into_filter(&context.settings)?;
         if self.work && !(filter.statuses.is_empty() && filter.generations.is_empty()) {
@@ -180,7 +240,7 @@ impl DlqGroupsArgs {
         details: GroupDetails,
     ) -> Result<GroupList> {
         let limit = self.groups.limit(context.console.layout());
-        let by_schema = fetch_groups(context, filter, limit.into(), self.work, details).await?;
+        let by_schema = fetch_groups(context, self, filter, limit.into(), details).await?;
 
         let mut list = GroupList::default();
         for (schema, service_groups) in by_schema {
@@ -198,6 +258,22 @@ impl DlqGroupsArgs {
                 .extend(lines.map(|line| InService::new(&schema, line)));
         }
         Ok(list)
+    }
+}
+
+/// The sentences and the exit code of `--fail-if-new-since`.
+fn judge_new_errors(count: usize) -> (String, ExitStatus) {
+    match count {
+        0 => (
+            format!("No stored error is new. {THROWN_ONLY_IN_LOG}"),
+            ExitStatus::Ok,
+        ),
+        _ => {
+            let errors = counted(count, "error has", "errors have");
+            let verdict =
+                format!("{errors} occurred since then, and no row shows an earlier case.");
+            (verdict, ExitStatus::Found)
+        }
     }
 }
 
@@ -341,17 +417,27 @@ fn describe_others(totals: Option<DeadLetterTotals>) -> Option<String> {
 /// Fetches the error groups, keyed by the schema that holds the dead letters.
 async fn fetch_groups(
     context: &mut Context<'_>,
+    args: &DlqGroupsArgs,
     filter: &DeadLetterFilter,
     limit: i64,
-    with_work: bool,
     details: GroupDetails,
 ) -> Result<BTreeMap<String, ServiceGroups>> {
+    let new_since = parse_bound("--fail-if-new-since", args.fail_if_new_since.clone())?;
+    let with_work = args.work || new_since.is_some();
+    let limit = if new_since.is_some() { i64::MAX } else { limit };
+    let mut start = None;
+
     // On 0.962.0, every service of the database reads the same dead-letter table, but each has work
     // rows of its own.
     let mut groups_by_schema: BTreeMap<String, ServiceGroups> = BTreeMap::new();
     context
         .store
         .read_each(async |tx| {
+            start = new_since.as_ref().map(|bound| bound.resolve(tx.now()));
+            if start > Some(tx.now()) {
+                return Err(Error::usage("`--fail-if-new-since` must be in the past"));
+            }
+
             let schema = tx.capabilities().dead_letter_schema().to_owned();
             if !groups_by_schema.contains_key(&schema) {
                 let dead_letters = groups::group_by_signature(tx, filter, limit, details).await?;
@@ -373,12 +459,17 @@ async fn fetch_groups(
                 .get_mut(&schema)
                 .and_then(|service_groups| service_groups.work.as_mut())
             {
-                add_failed_rows(work, tx, filter).await?;
+                add_failed_rows(work, tx, filter, start).await?;
             }
             Ok(())
         })
         .await?;
 
+    if let Some(start) = start {
+        for groups in groups_by_schema.values_mut() {
+            groups.keep_new(start);
+        }
+    }
     Ok(groups_by_schema)
 }
 
@@ -388,34 +479,30 @@ async fn add_failed_rows(
     work: &mut FailedByError,
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
+    new_since: Option<Instant>,
 ) -> Result<()> {
-    let tables: Vec<_> = filter
-        .tables
-        .iter()
-        .filter_map(|table| table.work_table())
-        .collect();
-    if tables.is_empty() && !filter.tables.is_empty() {
+    let Some(work_filter) = filter.to_work_filter() else {
         return Ok(());
-    }
-
-    let work_filter = WorkFilter {
-        messages: filter.messages.clone(),
-        tables,
-        ..WorkFilter::default()
+    };
+    let mut add = |error: Option<String>, count, age| {
+        let failed = work
+            .entry(error.as_deref().and_then(signature))
+            .or_default();
+        failed.count += count;
+        failed.age = failed.age.max(age);
+        failed.error = failed.error.take().or(error);
     };
 
-    poison::count(
-        tx,
-        &work_filter,
-        poison::FailedRowCountBy::Error,
-        |counted| {
-            let failed = work
-                .entry(counted.error.as_deref().and_then(signature))
-                .or_default();
-            failed.count += counted.count;
-            failed.error = failed.error.take().or(counted.error);
-        },
-    )
+    let Some(start) = new_since else {
+        let by = poison::FailedRowCountBy::Error;
+        let add = |rows: poison::FailedRowCount| add(rows.error, rows.count, ErrorAge::Unknown);
+        return poison::count(tx, &work_filter, by, add).await;
+    };
+    let now = tx.now();
+    poison::list_failing(tx, &work_filter, |rows| {
+        let age = rows.age_at(start, now);
+        add(rows.error, rows.count, age);
+    })
     .await
 }
 
@@ -426,6 +513,26 @@ struct ErrorLines {
 }
 
 impl ServiceGroups {
+    /// Keeps the errors that have occurred since `start`, unless a row shows that they did before.
+    fn keep_new(&mut self, start: Instant) {
+        let work = self.work.get_or_insert_default();
+        let is_earlier = |failed: &FailedRows| failed.age == ErrorAge::Old;
+        let letters = &mut self.dead_letters;
+        letters.groups.retain(|group| {
+            let is_known =
+                group.oldest < start || work.get(&group.signature).is_some_and(is_earlier);
+            if is_known {
+                work.remove(&group.signature);
+            }
+            !is_known
+        });
+        let has_letters = |error: &_| letters.groups.iter().any(|it| it.signature == *error);
+        work.retain(|error, failed| failed.age == ErrorAge::Recent || has_letters(error));
+
+        letters.group_count = letters.groups.len() as i64;
+        letters.total = letters.groups.iter().map(|group| group.count).sum();
+    }
+
     /// Converts the groups to report lines. Errors that occur only in work rows come last.
     fn into_lines(self) -> ErrorLines {
         let SignatureGroups {

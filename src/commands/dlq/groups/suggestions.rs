@@ -10,6 +10,7 @@ use super::ErrorLine;
 use crate::base::ids::IdSpace;
 use crate::changes::consent::requirements::MAX_UNATTENDED_ITEMS;
 use crate::changes::engine::bulk::pace::{MAX_REPLAY_WITHOUT_CANARY, SUGGESTED_CANARY};
+use crate::changes::engine::declined::MAX_SUGGESTED_IDS;
 use crate::changes::verbs::replay::{ReplayPreview, preview_replays};
 use crate::domain::advice::{Hazard, LetterAction, LetterAdvice, LetterSituation, advise};
 use crate::domain::dead_letter_status::DeadLetterStatus;
@@ -132,8 +133,11 @@ impl<'a> GroupAdvisor<'a> {
         // Otherwise a replay that is always refused would be suggested again and again. A group
         // that is too large to preview probably has some members that are ready.
         let mut letters = Vec::new();
-        let would_run =
-            |part: &&GroupPart<'_>| part.advice.recommends_replay() || part.advice.has_trial();
+        let would_run = |part: &&GroupPart<'_>| {
+            part.advice.recommends_replay()
+                || part.advice.has_trial()
+                || part.group.is_of_projection
+        };
         for part in parts.iter().filter(would_run) {
             let ids = &part.group.newest_ids;
             if letters.len() as i64 + part.group.count <= MAX_NEWEST_IDS as i64 {
@@ -254,6 +258,18 @@ impl<'a> GroupAdvisor<'a> {
                 command!("replay{selection} --dry-run"),
                 "see what a replay needs".to_owned(),
             ),
+            LetterAction::Rebuild => {
+                let ids = part.group.newest_ids.iter().take(MAX_SUGGESTED_IDS);
+                let ids = Vec::from_iter(ids.map(Uuid::to_string));
+                let purpose = match ids.len() as i64 {
+                    count if count < part.group.count => format!("rebuild the streams of {count}"),
+                    _ => "rebuild their streams".to_owned(),
+                };
+                (
+                    command!("stream rebuild {} --follow", ids.join(" ")),
+                    purpose,
+                )
+            }
             // Another attempt by the service would fail too, so the hold prevents it.
             LetterAction::Hold { until }
                 if part.cause == ErrorCause::NeedsAFix && self.has_retried_members(part.group) =>

@@ -1,12 +1,12 @@
 //! `whizbang dlq list`: lists dead letters, newest first by default.
 
 mod reported;
+pub mod with_work;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use uuid::Uuid;
 
 use super::totals;
 use crate::base::ids::IdSpace;
@@ -33,6 +33,10 @@ use crate::reporting::columns::{ERROR, MESSAGE, status_cell};
 use crate::reporting::error_cells::{error_cell, short_headline, signature_cell};
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
+use crate::reporting::message_fields::{
+    EVENT_ID, EVENT_TYPE, HEADLINE, MESSAGE_TYPE, PageContents, TENANT, TYPE, headline_cell,
+    type_cell,
+};
 use crate::reporting::status_fields::{
     HELD_BY, HELD_UNTIL, NEXT_AT, RECOVERY_STATUS, REPLACED_BY, STATUS, held_until_cell, next_at,
 };
@@ -44,7 +48,7 @@ use crate::session::context::Context;
 use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::lookahead::Lookahead;
 use crate::store::service::dead_letters::{self, PageRequest};
-use crate::store::service::messages::tenants;
+use crate::store::service::messages::contents::MessageContents;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{DecodedRow, ReadTx, Store};
 
@@ -54,6 +58,9 @@ use crate::store::{DecodedRow, ReadTx, Store};
      given up in the last day"
 )))]
 pub struct DlqListArgs {
+    /// Also list the queued messages that are failing or parked, or wait behind such a message
+    #[arg(long, conflicts_with_all = ["statuses", "generations", "fail_if_new"])]
+    pub work: bool,
     #[command(flatten)]
     filter: DeadLetterFilterArgs,
     /// Sort order, by the time the message was dead-lettered
@@ -100,6 +107,9 @@ impl DlqListArgs {
         check_exclusions_of_list(context, &MemberSelection::dead_letters(filter.clone())).await?;
 
         let mut list = DeadLetterListing::new(filter, self.sort, filter_flags);
+        if self.work {
+            return with_work::run(context, list, &self.page).await;
+        }
         let status = listing::run(context, &mut list, &self.page).await?;
         if requested.statuses.is_empty() && !is_gate {
             totals::mention_closed(context, &requested).await?;
@@ -217,7 +227,7 @@ impl DeadLetterListing {
 pub struct DeadLetterListRow {
     pub letter: DeadLetter,
     judgement: Option<Judgement>,
-    tenant: Option<String>,
+    contents: MessageContents,
     held_by: Option<String>,
 }
 
@@ -260,15 +270,8 @@ impl listing::PagedList for DeadLetterListing {
         let judgements =
             judge_dead_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
 
-        let tenant_lookup_ids: Vec<Uuid> = if columns.needs(ColumnLookup::Tenant) {
-            rows.iter()
-                .filter_map(DecodedRow::as_read)
-                .map(|row| row.dead_letter_id)
-                .collect()
-        } else {
-            Vec::new()
-        };
-        let mut tenants = tenants::fetch_by_dead_letter(tx, &tenant_lookup_ids).await?;
+        let ids = positions.iter().map(|position| position.id);
+        let contents = PageContents::fetch(tx, columns, ids, []).await?;
 
         let mut holders = BTreeMap::new();
         if columns.needs(ColumnLookup::Holder) {
@@ -278,7 +281,7 @@ impl listing::PagedList for DeadLetterListing {
 
         let letters = rows.into_iter().zip(judgements).map(|(row, judgement)| {
             row.map(|letter| DeadLetterListRow {
-                tenant: tenants.remove(&letter.dead_letter_id),
+                contents: contents.of(letter.dead_letter_id),
                 held_by: holders.remove(&letter.dead_letter_id),
                 letter,
                 judgement,
@@ -389,7 +392,7 @@ const TABLE: &[Field<InService<DeadLetterListRow>>] = &fields!(|row| {
 
 pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
     name: "dead-letters",
-    version: 2,
+    version: 3,
     doc: "One dead letter",
     columns: &fields!(|row| {
         InService::SERVICE,
@@ -397,8 +400,7 @@ pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
         [locates_payload(PayloadSource::Service)] dead_letter_id: row.letter.dead_letter_id,
         /// source: outbox, inbox, perspective or broker
         table: row.letter.source_table.short_name(),
-        /// message type; perspective_event for a projection
-        [strip_namespace] message_type: row.letter.message_type,
+        MESSAGE_TYPE: row.letter.subject_name(),
         /// why the message was dead-lettered
         failure_reason: row.letter.failure_reason.to_string(),
         /// number of attempts before it was dead-lettered
@@ -432,13 +434,16 @@ pub static KIND: ReportKind<InService<DeadLetterListRow>> = ReportKind {
         VERDICT: verdict_cell(row.judgement.as_ref()),
         RULE: rule_cell(row.judgement.as_ref()),
         ATTEMPTS_USED_UP: attempts_used_up_cell(row.judgement.as_ref()),
-        /// the message's tenant; null if it has none
-        [requires_lookup(ColumnLookup::Tenant)] tenant,
+        TENANT: row.contents.tenant,
         CAUSE: cause_cell(row.judgement.as_ref()),
         HELD_BY: row.held_by,
         HELD_UNTIL: held_until_cell(&row.letter),
         REPLACED_BY: row.letter.replaced_by,
         RECOVERY_STATUS: row.letter.recovery_status.to_string(),
+        TYPE: type_cell(row.letter.subject_name()),
+        HEADLINE: headline_cell(row.letter.error_text.as_deref()),
+        EVENT_ID: row.contents.event_id,
+        EVENT_TYPE: type_cell(row.contents.event_type.as_deref()),
     }),
     id: "dead_letter_id",
     shape: ReportShape::Table(TABLE),

@@ -91,7 +91,7 @@ fn describe_copy(copy: &OtherSchemaCopy) -> String {
 
 pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
     name: "dead-letter",
-    version: 2,
+    version: 3,
     doc: "One dead letter in full",
     columns: &fields!(|row| {
         InService::SERVICE,
@@ -103,8 +103,8 @@ pub static KIND: ReportKind<InService<DeadLetterDetails>> = ReportKind {
         message_id: row.letter().source_id,
         /// source: outbox, inbox, perspective or broker
         table: row.letter().source_table.short_name(),
-        /// message type; perspective_event for a projection
-        message_type: row.letter().message_type,
+        /// message type, or the name of a projection
+        message_type: row.letter().subject_name(),
         /// stream ID
         stream_id: row.letter().stream_id,
         /// destination of an outbox message

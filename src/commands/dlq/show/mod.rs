@@ -20,6 +20,7 @@ use crate::domain::campaign::HeldCohort;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::dead_letter_status::DeadLetterStatus;
 use crate::domain::error_activity::{ActivitySummary, ErrorActivity};
+use crate::domain::error_text::is_rewind_without_search_path;
 use crate::domain::filter::MessageFilter;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::judgement::ErrorCause;
@@ -344,11 +345,14 @@ impl DeadLetterDetails {
         let postponer = incarnation.postponement.as_ref();
         let postponer = postponer.map(|hold| hold.kind.postponer());
         let runs_once = incarnation.at_most_once_schedule.is_some();
+        let error = self.letter().error_text.as_deref();
+        let is_frozen = error.is_some_and(is_rewind_without_search_path);
 
         let hazards = [
             self.letter().is_detached.then_some(Hazard::Detached),
             (postponer == Some(Postponer::Repair)).then_some(Hazard::SagaCompensated),
             runs_once.then_some(Hazard::RunsOnlyOnce),
+            is_frozen.then_some(Hazard::RewindFails),
             self.is_damaged_by_retry.then_some(Hazard::DamagedByRetry),
         ];
         let previewed = self.replay.iter().flat_map(|it| it.hazards.iter().copied());

@@ -12,6 +12,7 @@ use crate::domain::campaign::HeldCohort;
 use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::dead_letter_status::{DeadLetterStatus, WEAK_HOLD};
 use crate::domain::envelope;
+use crate::domain::error_text::SEARCH_PATH_ADVICE;
 use crate::domain::judgement::ErrorCause;
 use crate::domain::outcome::Doubt;
 use crate::domain::recovery_policy::{AT_NEXT_SCAN, PolicyStep, RecoveryEndState, next_step};
@@ -118,6 +119,7 @@ fn describe_damage(details: &DeadLetterDetails) -> Option<&'static str> {
     let is_retried = details.status == DeadLetterStatus::WillBeRetried;
     match details.hazard() {
         _ if details.was_damaged_by_retry => Some(WAS_DAMAGED),
+        Some(Hazard::RewindFails) if is_retried => Some(SEARCH_PATH_ADVICE),
         Some(Hazard::ReceptorsSkipped) if is_retried => {
             Some("Unless the service is restarted first, that retry may skip its receptors.")
         }

@@ -32,10 +32,10 @@ pub(super) fn for_dead_letter(details: &DeadLetterDetails, can_prompt: bool) -> 
         let report = command!("message report {id}");
         steps.push((report, "write it up for the developers".to_owned()));
     }
+    // The history leads back to the dead letter, so the contents are the last thing to look at.
     if details.payload.is_none() {
-        steps.push(show_payload(details));
+        steps.extend([show_payload(details), show_history(details)]);
     }
-    steps.push(show_history(details));
 
     let service = details.read_from.as_str();
     steps
@@ -51,6 +51,10 @@ fn to_step(details: &DeadLetterDetails, action: LetterAction, can_prompt: bool) 
         | LetterAction::Try
         | LetterAction::Preview
         | LetterAction::DecideOnOrder => replay_step(details, can_prompt)?,
+        LetterAction::Rebuild => (
+            command!("stream rebuild {id} --follow"),
+            "apply its whole stream again".to_owned(),
+        ),
         LetterAction::Hold { until } => {
             (command!("dlq hold {id}"), format!("hold it until {until}"))
         }
@@ -59,7 +63,7 @@ fn to_step(details: &DeadLetterDetails, action: LetterAction, can_prompt: bool) 
             format!("give it up if {condition}"),
         ),
         LetterAction::Inspect if details.payload.is_none() => show_payload(details),
-        LetterAction::Inspect => show_history(details),
+        LetterAction::Inspect => return None,
     })
 }
 

@@ -47,8 +47,8 @@ pub fn summarize(items: &[MessageOutcome]) -> String {
 
 /// Says what the outcomes don't prove.
 pub fn blind_spots(items: &[MessageOutcome]) -> impl Iterator<Item = &'static str> {
-    let labels = BTreeSet::from_iter(items.iter().map(|item| item.outcome.label()));
-    labels.into_iter().filter_map(OutcomeLabel::blind_spot)
+    let labels = items.iter().map(|item| item.outcome.label());
+    BTreeSet::from_iter(labels.filter_map(OutcomeLabel::blind_spot)).into_iter()
 }
 
 /// Warns about the first few messages that failed again, with their new errors.
@@ -230,7 +230,7 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
         [low_priority] dead_letter_id: group.first.dead_letter_id,
         /// highest number of dead letters for any one message since the operation
         [wide_only] incarnations,
-        /// the outcome in the words of the screens, such as sent, handed to receptors or applied
+        /// the outcome in the words of the screens, such as sent or handed to receptors
         [wide_only] shown_as: group.first.outcome.label().words(),
     }),
     id: "message_id",
@@ -265,7 +265,7 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
         ),
         (
             "processed",
-            "messages that a row shows were sent, handed to their receptors or applied",
+            "messages that a row shows were sent, or handed to their receptors or projection",
         ),
     ],
 };

@@ -13,9 +13,12 @@ use uuid::Uuid;
 use self::cursor::PoisonCursor;
 use self::table::{PoisonTotals, TABLE};
 use crate::base::instant::Instant;
+use crate::base::sentences::as_sentence;
 use crate::changes::check_exclusions_of_list;
+use crate::changes::engine::declined::MAX_SUGGESTED_IDS;
 use crate::domain::attempt_limit::{AttemptLimit, PoisonThreshold, RetryEnd};
 use crate::domain::backoff::time_until_dead_lettered;
+use crate::domain::crash_loop::CrashSuspects;
 use crate::domain::diagnosis::{BrokerOutage, diagnose_row};
 use crate::domain::filter::WorkFilter;
 use crate::domain::rejection::{BrokerFault, PARK_PURPOSE, park_rejected};
@@ -33,6 +36,10 @@ use crate::output::format::{
 use crate::reporting::error_cells::{error_cell, signature_cell};
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
+use crate::reporting::message_fields::{
+    EVENT_ID, EVENT_TYPE, HEADLINE, MESSAGE_TYPE, PageContents, TENANT, TYPE, headline_cell,
+    type_cell,
+};
 use crate::reporting::verdicts::{
     ATTEMPTS_USED_UP, CAUSE, RULE, RowJudgement, VERDICT, attempts_used_up_cell, cause_cell,
     judge_rows, rule_cell, verdict_cell,
@@ -40,9 +47,10 @@ use crate::reporting::verdicts::{
 use crate::session::context::Context;
 use crate::store::Store;
 use crate::store::operator::bulk::MemberSelection;
+use crate::store::service::messages::contents::MessageContents;
 use crate::store::service::streams::{self, delays};
 use crate::store::service::work_rows::poison::{self, CandidateKey, PoisonSelection};
-use crate::store::service::work_rows::{RowKey, pauses, retry_ends};
+use crate::store::service::work_rows::{RowKey, crash_loop, pauses, retry_ends};
 use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
@@ -153,6 +161,7 @@ struct PoisonListing {
     broker_outage: Option<BrokerOutage>,
     /// Why the broker rejects publishes, if it does.
     broker_fault: Option<BrokerFault>,
+    suspects: CrashSuspects,
 }
 
 /// A poison candidate, as of the transaction's snapshot.
@@ -162,6 +171,7 @@ pub struct PoisonRow {
     /// Whether it is due, but no instance will claim or finish it.
     is_stuck: bool,
     is_paused: bool,
+    is_crash_suspect: bool,
     /// The time of the snapshot.
     now: Instant,
     /// Whether it has no error, and its attempts are only leases that ran out during an outage.
@@ -169,9 +179,30 @@ pub struct PoisonRow {
     retry_end: RetryEnd,
     pub dead_lettered_in: Option<Duration>,
     judged: RowJudgement,
+    contents: MessageContents,
 }
 
 impl PoisonListing {
+    /// Also returns the ids of the messages that may be crashing the service.
+    async fn fetch_with_suspects(
+        &mut self,
+        tx: &mut ReadTx<'_>,
+        after: Option<&PageStart<PoisonCursor>>,
+        limit: i64,
+    ) -> Result<(Vec<poison::PoisonCandidate>, Vec<Uuid>)> {
+        let suspects = crash_loop::find_suspects(tx).await?;
+        let ids = suspects.ids();
+        if self.filter.poison_threshold.is_some() {
+            self.filter.crash_suspects.clone_from(&ids);
+        }
+
+        let rows = self.fetch_sorted(tx, after, limit).await?;
+        if rows.iter().any(|(key, _)| ids.contains(&key.message_id)) {
+            self.suspects = suspects;
+        }
+        Ok((rows, ids))
+    }
+
     async fn fetch_sorted(
         &self,
         tx: &mut ReadTx<'_>,
@@ -211,7 +242,7 @@ impl listing::PagedList for PoisonListing {
         limit: i64,
         columns: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
-        let rows = self.fetch_sorted(tx, after, limit).await?;
+        let (rows, suspect_ids) = self.fetch_with_suspects(tx, after, limit).await?;
 
         let messages = &self.filter.messages;
         let now = tx.now();
@@ -238,6 +269,9 @@ impl listing::PagedList for PoisonListing {
             .await?
             .into_iter();
 
+        let ids = readable.iter().map(|row| row.message_id);
+        let contents = PageContents::fetch(tx, columns, [], ids).await?;
+
         let mut page = Vec::new();
         for (key, row) in rows {
             let row_key = RowKey {
@@ -257,6 +291,7 @@ impl listing::PagedList for PoisonListing {
                 state: work.state(now),
                 is_stuck,
                 is_paused,
+                is_crash_suspect: suspect_ids.contains(&work.message_id),
                 now,
                 awaits_broker,
                 retry_end: retry_ends.of(&work),
@@ -265,6 +300,7 @@ impl listing::PagedList for PoisonListing {
                 } else {
                     None
                 },
+                contents: contents.of(work.message_id),
                 judged: judgements.next().unwrap_or_default(),
                 work,
             });
@@ -307,7 +343,9 @@ impl listing::PagedList for PoisonListing {
     }
 
     fn headline(&self) -> Option<String> {
-        self.shown.describe()
+        let crash = self.suspects.summarize().map(|it| as_sentence(&it));
+        let sentences = Vec::from_iter(crash.into_iter().chain(self.shown.describe()));
+        (!sentences.is_empty()).then(|| sentences.join(" "))
     }
 
     fn partial_headline(&self) -> Option<String> {
@@ -335,6 +373,14 @@ impl listing::PagedList for PoisonListing {
             (command!("message show {id}"), "look at the first one"),
             (command!("stream blocked {id}"), "see what its stream needs"),
         ];
+        let purpose = match self.suspects.0.len() {
+            1 => Some("stop the crashes"),
+            2..=MAX_SUGGESTED_IDS => Some("stop the crashes, then replay them one by one"),
+            _ => None,
+        };
+        if let Some(purpose) = purpose {
+            steps.insert(0, (self.suspects.promote(), purpose));
+        }
         // Messages are being lost, so this can't wait for another screen.
         if self.broker_fault.is_some() {
             steps.insert(0, (command!("{}", park_rejected()), PARK_PURPOSE));
@@ -445,8 +491,7 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
         [locates_payload(PayloadSource::Service)] message_id: row.work.message_id,
         /// outbox, inbox or perspective
         table: row.work.table.name(),
-        /// message type, or the perspective name for a perspective event
-        [strip_namespace] message_type: row.work.subject_name(),
+        MESSAGE_TYPE: row.work.subject_name(),
         /// the count used for sorting and dead-lettering: attempts, or failures for a projection
         [table_only] tries: row.work.tries(),
         /// number of times it has been claimed
@@ -455,6 +500,8 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
         failures: row.work.failures,
         /// whether a failure was ever reported (Failed bit)
         failed: row.work.status.is_failed(),
+        /// whether it may be crashing the service
+        crash_suspect: row.is_crash_suspect,
         /// the latest failure reason; new rows also start as unknown
         failure_reason: failure_reason(&row.work),
         /// waiting, leased, retrying, scheduled, parked or coalescing
@@ -464,7 +511,7 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
         /// minimum time until the service dead-letters it and later messages run without it; null
         /// if it is parked, leased or coalescing, was never attempted, will never be claimed, or
         /// has no known limit
-        dies_in: row.dead_lettered_in,
+        dies_in: row.dead_lettered_in.filter(|_| !row.retry_end.limit.is_doubted_by(&row.work)),
         /// the error signature
         signature: signature_cell(row.work.error.as_deref()),
         /// the latest error, truncated to 4,000 characters
@@ -489,6 +536,11 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
         RULE: rule_cell(row.judged.judgement.as_ref()),
         ATTEMPTS_USED_UP: attempts_used_up_cell(row.judged.judgement.as_ref()),
         CAUSE: cause_cell(row.judged.judgement.as_ref()),
+        TENANT: row.contents.tenant,
+        TYPE: type_cell(row.work.subject_name()),
+        HEADLINE: headline_cell(row.work.error.as_deref()),
+        EVENT_ID: row.contents.event_id,
+        EVENT_TYPE: type_cell(row.contents.event_type.as_deref()),
     }),
     id: "message_id",
     shape: ReportShape::Table(TABLE),

@@ -34,6 +34,7 @@ impl PoisonRow {
     /// What sets the message apart from one that just waits for its next attempt.
     pub fn status_cell(&self) -> Cell {
         match self.state {
+            _ if self.is_crash_suspect => Cell::text("suspect").toned(Tone::Urgent),
             _ if self.is_stuck => Cell::text("stuck").toned(Tone::Urgent),
             _ if self.awaits_broker => "unsent".into(),
             _ if self.is_paused => "paused".into(),
@@ -81,8 +82,8 @@ impl PoisonTotals {
             return;
         };
 
-        // The list's note explains these.
-        if row.awaits_broker {
+        // The list has its own sentences for these.
+        if row.awaits_broker || row.is_crash_suspect {
             return;
         }
 

@@ -6,12 +6,15 @@ use super::{BlockedHead, table};
 use crate::domain::diagnosis::LaneSurvey;
 use crate::output::format::{InService, PayloadSource, ReportKind, ReportShape, fields};
 use crate::reporting::error_cells::first_line_cell;
-use crate::reporting::verdicts::{ERROR_CAUSE, RULE, VERDICT, cause_cell, rule_cell, verdict_cell};
+use crate::reporting::message_fields::{
+    EVENT_ID, EVENT_TYPE, HEADLINE, MESSAGE_TYPE, TENANT, TYPE, headline_cell, type_cell,
+};
+use crate::reporting::verdicts::{CAUSE, RULE, VERDICT, cause_cell, rule_cell, verdict_cell};
 
 /// The report of `stream blocked` without ID.
 pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
     name: "blocked-streams",
-    version: 1,
+    version: 2,
     doc: "A queue that is blocked or stuck: a stream's outbox, its inbox, or its items for one \
           perspective. A row without a stream counts as its own queue",
     columns: &fields!(|head| {
@@ -25,8 +28,8 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
         /// the head: the blocking row or, if none is blocking, the stuck row (event_work_id for a
         /// perspective event)
         [locates_payload(PayloadSource::Service)] message_id: head.facts.row.message_id,
-        /// why the head isn't running; same values as in stream-diagnosis
-        [no_truncate] cause: head.cause.name(),
+        /// why the head isn't running; same values as `cause` in stream-diagnosis
+        [no_truncate] why: head.cause.name(),
         /// whether the head is stuck until someone intervenes
         stalled: head.cause.is_stalled(),
         /// when the head was created
@@ -38,8 +41,7 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
         /// number of rows behind the head; null if it blocks none or they weren't counted (see
         /// --count-followers)
         followers,
-        /// message type of the head
-        message_type: head.facts.row.message_type,
+        MESSAGE_TYPE: head.facts.row.subject_name(),
         /// first line of the head's last error
         error: first_line_cell(head.facts.row.error.as_deref()),
         /// instance that holds the head's lease
@@ -48,7 +50,12 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
         operation_id: head.parked_by(),
         VERDICT: verdict_cell(head.judgement.as_ref()),
         RULE: rule_cell(head.judgement.as_ref()),
-        ERROR_CAUSE: cause_cell(head.judgement.as_ref()),
+        CAUSE: cause_cell(head.judgement.as_ref()),
+        TENANT: head.contents.tenant,
+        TYPE: type_cell(head.facts.row.subject_name()),
+        HEADLINE: headline_cell(head.facts.row.error.as_deref()),
+        EVENT_ID: head.contents.event_id,
+        EVENT_TYPE: type_cell(head.contents.event_type.as_deref()),
     }),
     id: "message_id",
     shape: ReportShape::Table(table::COLUMNS),

@@ -24,7 +24,7 @@ use crate::base::json_path::WhereClause;
 use crate::base::sentences::{as_clause, as_sentence};
 use crate::base::time_input::parse_duration;
 use crate::commands::operation::waves::note_all_left;
-use crate::domain::circuit_breaker::PausedType;
+use crate::domain::circuit_breaker::{PausedType, describe_way_to_end};
 use crate::domain::claim_window::CrowdedQueue;
 use crate::domain::diagnosis::{
     BrokerOutage, LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, WaitLabel,
@@ -48,11 +48,13 @@ use crate::output::format::{
 use crate::output::terminal::Console;
 use crate::reporting::listing::FirstLines;
 use crate::reporting::listing::{self, PageArgs, PageStart};
+use crate::reporting::message_fields::PageContents;
 use crate::reporting::partial_reads::needs_all_rows;
 use crate::reporting::verdicts::judge_rows;
 use crate::session::context::Context;
 use crate::store::Store;
 use crate::store::service::health::{self, CheckupExtent};
+use crate::store::service::messages::contents::MessageContents;
 use crate::store::service::messages::rejections;
 use crate::store::service::streams::{self, LanePosition};
 use crate::store::service::work_rows;
@@ -315,7 +317,13 @@ impl BlockedStreams {
             for paused in &service.paused_types {
                 let pause = pauses::describe_pause(paused, now);
                 let cause = pauses::describe_cause(paused, &redactor);
-                self.warn_about(name, &format!("{pause}, because {cause}"), context.console);
+                let cause = cause.trim_end_matches('.');
+                let end = describe_way_to_end(&paused.name, Some(name));
+                self.warn_about(
+                    name,
+                    &format!("{pause}, because {cause}. {end}"),
+                    context.console,
+                );
             }
         }
     }
@@ -389,6 +397,7 @@ pub struct BlockedHead {
     pub cause: WaitCause,
     label: WaitLabel,
     judgement: Option<Judgement>,
+    contents: MessageContents,
 }
 
 impl BlockedLane {
@@ -397,6 +406,7 @@ impl BlockedLane {
         service: &str,
         lane: streams::BlockedLaneHead,
         circumstances: &ServiceCircumstances,
+        contents: &PageContents,
         next_judgement: impl FnOnce() -> Option<Judgement>,
     ) -> Self {
         let stream_id = lane.stream_id();
@@ -407,6 +417,7 @@ impl BlockedLane {
                 since: lane.position.since,
                 followers: lane.follower_count,
                 label: WaitLabel::new(&facts, &cause),
+                contents: contents.of(facts.row.message_id),
                 cause,
                 facts,
                 judgement: next_judgement(),
@@ -537,8 +548,12 @@ impl listing::PagedList for BlockedStreams {
             .await?
             .into_iter();
 
+        let ids = heads.iter().map(|head| head.message_id);
+        let contents = PageContents::fetch(tx, shown, [], ids).await?;
         let lanes = blocked.lanes.into_iter().map(|lane| {
-            BlockedLane::new(&service, lane, &circumstances, || judged.next()?.judgement)
+            BlockedLane::new(&service, lane, &circumstances, &contents, || {
+                judged.next()?.judgement
+            })
         });
         Ok(lanes.collect())
     }

@@ -12,6 +12,7 @@ use crate::invocation::suggest::command;
 use crate::output::format::{Layout, NextStep, Screen, Text};
 use crate::reporting::answer::interleave_steps;
 use crate::reporting::lanes::draw::{describe_backlog, draw_lane, subject_entry};
+use crate::reporting::lanes::to_next_step;
 
 /// The diagnosis of a stream in one service, arranged for people.
 pub(super) struct StreamScreen<'a> {
@@ -265,9 +266,5 @@ impl<'a> StreamScreen<'a> {
 }
 
 fn advised_steps(lane: &LaneDiagnosis) -> Vec<NextStep> {
-    let steps = lane.advice.steps.iter().map(|step| NextStep {
-        line: step.command.clone(),
-        purpose: step.purpose.to_owned(),
-    });
-    steps.collect()
+    lane.advice.steps.iter().map(to_next_step).collect()
 }

@@ -91,11 +91,12 @@ impl LaneSituation {
     /// The actions to recommend, the best one first.
     fn actions(self) -> &'static [LaneAction] {
         match self {
-            Self::LostPark => &[ReadReason, Apply(Park)],
+            Self::LostPark => &[Apply(Park), ReadReason],
             Self::WeakPark | Self::LosingMessages => &[Apply(Park)],
             Self::OwnPark => &[Unpark, Apply(Promote)],
+            // The screen quotes the reason, and the change asks before it ends the park.
             Self::ColleaguesPark { would_fail: true } => {
-                &[ReadReason, Apply(Promote), Apply(Retry)]
+                &[Apply(Promote), ReadReason, Apply(Retry)]
             }
             Self::ColleaguesPark { would_fail: false } => {
                 &[ReadReason, Apply(Wait), Apply(Retry), Apply(Promote)]

@@ -7,7 +7,7 @@ mod tests;
 mod waiting;
 
 use self::RemedyKind::{Park, Promote, Release, Retry};
-pub use self::advice::{LaneAction, LaneAdvice, advise_on_lane, advise_on_row};
+pub use self::advice::{LaneAction, LaneAdvice, LaneStep, advise_on_lane, advise_on_row};
 use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
 use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::lane::LaneDiagnosis;
@@ -112,6 +112,11 @@ impl RemedyInputs<'_> {
             | WaitCause::BrokerDown { .. }
             | WaitCause::HeldByMode
             | WaitCause::Unclaimed(UnclaimedReason::QueueStopped(_)) => return true,
+            WaitCause::LateLease { instance_id, .. }
+                if self.circumstances.is_probably_dead(*instance_id) =>
+            {
+                true
+            }
             WaitCause::LateLease { .. } => return !row.status.is_failed() && !row.fails_silently(),
             WaitCause::InstanceStopped { .. }
             | WaitCause::Unclaimed(

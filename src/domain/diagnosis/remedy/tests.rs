@@ -126,9 +126,9 @@ const CASES: &[(WorkTable, &[Fact], &str, &str)] = &[
     (Outbox, &[Parked, NeedsAFix], "promote", "promote retry"),
     (Outbox, &[Parked, ByReader], "retry", "unpark promote"),
     (Outbox, &[Parked, ByColleague], "retry", "audit retry promote"),
-    (Outbox, &[Parked, ByColleague, NeedsAFix], "promote", "audit promote retry"),
+    (Outbox, &[Parked, ByColleague, NeedsAFix], "promote", "promote audit retry"),
     (Outbox, &[Later, ByColleague], "wait", "audit retry promote"),
-    (Outbox, &[Later, ParkWasLost], "park", "audit park"),
+    (Outbox, &[Later, ParkWasLost], "park", "park audit"),
     (Outbox, &[Parked, AtMostOnce], "promote", "message promote retry"),
     (Outbox, &[Parked, AtMostOnce, ByReader], "promote", "message promote retry"),
 ];

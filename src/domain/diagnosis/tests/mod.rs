@@ -40,6 +40,8 @@ fn instance(id: Uuid, live: bool) -> InstanceFacts {
         instance_id: id,
         host_name: "h".to_owned(),
         live,
+        has_stopped: false,
+        is_probably_dead: false,
         started_at: minutes_ago(120),
         last_heartbeat_at: if live { now() } else { minutes_ago(60) },
         liveness_window_seconds: 30,

@@ -153,6 +153,12 @@ fn choose_patience(result: &CheckResult) -> Patience {
         Patience::SecondRun
     } else if result.may_pass() {
         Patience::GracePeriod
+    } else if result
+        .advice
+        .as_ref()
+        .is_some_and(|it| it.is_usual_in_restart)
+    {
+        Patience::AfterRestart
     } else if result.name == CheckName::Jobs {
         Patience::AfterOutage
     } else {

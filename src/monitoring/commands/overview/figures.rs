@@ -9,12 +9,15 @@ pub fn describe_live_instances(service: &ServiceVitals) -> String {
         return "instances unknown".to_owned();
     };
 
-    let live = counted(live, "live instance", "live instances");
-    if gone > 0 {
-        format!("{live}, {gone} gone")
-    } else {
-        live
+    let circumstances = service.circumstances.as_ref();
+    let dead = circumstances.map_or(0, |it| it.count_probably_dead()) as i64;
+    let mut text = counted(live - dead, "live instance", "live instances");
+    for (count, state) in [(dead, "probably dead"), (gone, "gone")] {
+        if count > 0 {
+            text += &format!(", {count} {state}");
+        }
     }
+    text
 }
 
 /// The label of a work table's counts.

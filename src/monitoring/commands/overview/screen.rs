@@ -126,13 +126,23 @@ fn still_critical_entry(service: &ServiceVitals, critical: &CheckResult, is_last
     let text = format!("{} is still critical", command!("check"));
     let acknowledge = command!("check --ack {} --until +12h", critical.name);
     let acknowledge = acknowledge.for_service(service.service.as_str());
-    let way_out = (is_last && attention::has_postponed_work(service))
-        .then(|| format!("If that can wait for the postponed work, run {acknowledge}."));
 
-    Entry::marked(Mark::Critical, text)
-        .details([Text::muted(as_sentence(&critical.message))])
-        .details(way_out.map(Text::muted))
-        .command(&command)
+    // The list is sorted by its marks, and the other problems come first.
+    let mark = if is_last {
+        Mark::Critical
+    } else {
+        Mark::Warning
+    };
+    let entry = Entry::marked(mark, text).details([Text::muted(as_sentence(&critical.message))]);
+    if is_last && attention::has_postponed_work(service) {
+        let condition =
+            format!("Acknowledge it only if it can wait for the postponed work. See {command}.");
+        entry
+            .details([Text::muted(condition)])
+            .command(&acknowledge)
+    } else {
+        entry.command(&command)
+    }
 }
 
 fn locked_table_entry(service: &ServiceVitals) -> Option<Entry> {

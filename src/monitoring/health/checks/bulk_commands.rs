@@ -1,7 +1,7 @@
 //! Checks for bulk commands and rebuilds that have failed in some streams, or that don't finish.
 //!
-//! `check` and `metrics` leave this out by default, because only the service can run them again. An
-//! operator couldn't resolve the alert.
+//! `check` and `metrics` leave this out by default, because an operator can repeat only a
+//! `stream rebuild`, and so usually couldn't resolve the alert.
 
 use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::instant::Instant;
@@ -20,8 +20,8 @@ pub(in crate::monitoring::health) const CHECK: HealthCheck = HealthCheck {
             "bulk-commands",
             "0",
             "",
-            "Streams in which a bulk command or a rebuild has failed permanently, until the service \
-             deletes its run after a week. It can't see a blue-green rebuild of a whole \
+            "Streams in which a bulk command or a rebuild has failed permanently, or that need \
+             another `stream rebuild`, until the service deletes its run after a week. It can't see a blue-green rebuild of a whole \
              projection, which is the default kind. `check` runs it only if you name it.",
         ),
         MeasureDefinition::count(
@@ -90,7 +90,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         );
         sentences.push(format!("{others} not listed."));
     }
-    if failed_count > 0 {
+    if runs
+        .iter()
+        .any(|run| run.failed_count > 0 && run.operation_id.is_none())
+    {
         sentences.push(
             "Failed streams leave no dead letter, so the application has to run them again."
                 .to_owned(),
@@ -106,11 +109,12 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         ),
     };
     let message = sentences.join(" ").trim_end_matches('.').to_owned();
-    let command = match first.stream_id {
-        Some(stream) => format!("stream show {stream}"),
-        None => "doctor".to_owned(),
+    let (command, first_step) = match (first.operation_id, first.stream_id) {
+        (Some(operation), _) => (format!("stream rebuild {operation} --follow"), None),
+        (None, Some(stream)) => (format!("stream show {stream}"), Some(COMMAND)),
+        (None, None) => ("doctor".to_owned(), Some(COMMAND)),
     };
-    Ok(CheckReading::new(values, message, command).with_advice(summary, Some(COMMAND)))
+    Ok(CheckReading::new(values, message, command).with_advice(summary, first_step))
 }
 
 fn unknown(message: &str, command: &str) -> CheckReading {
@@ -128,6 +132,10 @@ fn summarize(run: &TroubledRun) -> String {
     };
     match run.failed_count {
         0 => format!("{name} hasn't finished"),
+        count if run.operation_id.is_some() => {
+            let streams = counted(count, "stream needs", "streams need");
+            format!("{streams} another rebuild")
+        }
         count => format!("{name} failed in {}", counted(count, "stream", "streams")),
     }
 }

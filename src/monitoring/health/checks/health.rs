@@ -100,6 +100,7 @@ async fn run(
     Ok(match topic.diagnose(&symptoms, circumstances) {
         Some(problem) => {
             CheckReading::from_problem([MeasuredValue::from_count(problem.count)], problem)
+                .usual_in_restart(topic == HealthTopic::PartitionMap)
         }
         None if symptoms.partial => {
             cache.partly_checked.push(topic);

@@ -47,12 +47,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     if let Some(problem) = circumstances.diagnose_idle_instances() {
         let values = [live, gone, problem.count].map(MeasuredValue::from_count);
-        return Ok(CheckReading::from_problem(values, problem));
+        return Ok(CheckReading::from_problem(values, problem).usual_in_restart(true));
     }
 
-    let summary = counted(live, "instance is running", "instances are running");
+    let running = live - circumstances.count_probably_dead() as i64;
+    let summary = counted(running, "instance is running", "instances are running");
     let mut message = format!("{summary}, {gone} gone");
-    for note in circumstances.stopped_instance_notes() {
+    let notes = circumstances.stopped_instance_notes().into_iter();
+    for note in notes.chain(circumstances.doubtful_instance_notes()) {
         message = format!("{message} ({note})");
     }
 
@@ -61,5 +63,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         message,
         "doctor",
     );
-    Ok(reading.with_advice("no instance is running, so no messages are processed", None))
+    let have_all_stopped = instances.iter().all(|instance| instance.has_stopped);
+    Ok(reading
+        .with_advice("no instance is running, so no messages are processed", None)
+        .usual_in_restart(have_all_stopped))
 }

@@ -5,6 +5,7 @@ mod backlog;
 mod blocked_streams;
 mod bulk_commands;
 mod compensation_failed;
+mod crash_loop;
 mod dead_letters;
 mod health;
 mod instances;
@@ -58,6 +59,7 @@ pub const CHECKS: &[HealthCheck] = &[
     recovery::DETACHED,
     rejected_publishes::CHECK,
     oldest::CHECK,
+    crash_loop::CHECK,
     poison::CHECK,
     blocked_streams::CHECK,
     stopped_queue::CHECK,
@@ -188,6 +190,8 @@ pub struct CheckAdvice {
     pub lesser_state: Option<CheckState>,
     /// What the all-clear has to say, as a sentence.
     pub closing_note: Option<&'static str>,
+    /// Whether an ordinary restart causes the problem for a moment.
+    pub is_usual_in_restart: bool,
     /// Another check, and a text for both with which the overview can give them one line.
     pub joined_with: Option<(CheckName, String)>,
 }
@@ -302,6 +306,13 @@ impl CheckReading {
     fn ranking_with(mut self, check: CheckName) -> Self {
         if let Some(advice) = &mut self.advice {
             advice.ranks_with = Some(check);
+        }
+        self
+    }
+
+    fn usual_in_restart(mut self, is_usual: bool) -> Self {
+        if let Some(advice) = &mut self.advice {
+            advice.is_usual_in_restart = is_usual;
         }
         self
     }

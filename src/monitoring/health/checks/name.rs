@@ -29,6 +29,8 @@ pub enum CheckName {
     Standby,
     #[strum(message = "Rejected publishes")]
     RejectedPublishes,
+    #[strum(message = "Crash loop")]
+    CrashLoop,
     #[strum(message = "Instances")]
     Instances,
     #[strum(message = "Blocked queue")]

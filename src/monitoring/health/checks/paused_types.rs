@@ -5,7 +5,7 @@ use super::{
 };
 use crate::base::sentences::{Sentences, list_in_prose};
 use crate::domain::check::MeasuredValue;
-use crate::domain::circuit_breaker::PausedType;
+use crate::domain::circuit_breaker::{PausedType, describe_way_to_end};
 use crate::error::Result;
 use crate::monitoring::health::pauses::{describe_cause, describe_pause, short_name};
 use crate::store::ReadTx;
@@ -67,10 +67,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
 
     let pause = describe_pause(worst, tx.now());
     let cause = describe_cause(worst, &options.redactor);
-    let parked = counted(worst.parked_count, "message is", "messages are");
+    let paused = counted(worst.parked_count, "message is", "messages are");
 
     let mut remedy = Sentences::default();
-    remedy.push(format!("{parked} parked."));
+    remedy.push(format!("{paused} paused."));
     if !others.is_empty() {
         let names = list_in_prose(&Vec::from_iter(others.iter().map(short_name)));
         let verb = if others.len() == 1 { "is" } else { "are" };
@@ -86,6 +86,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     } else {
         remedy.push("They run again by themselves when the pause ends.");
     }
+    remedy.push(describe_way_to_end(
+        &worst.name,
+        Some(&tx.capabilities().service),
+    ));
 
     let pauses = Vec::from_iter(types.iter().map(|paused| describe_pause(paused, tx.now())));
     Ok(CheckReading::new(values, pauses.join("; "), COMMAND)

@@ -14,7 +14,7 @@ pub(super) const OVERDUE: HealthCheck = HealthCheck {
         "overdue-retries",
         "0",
         "",
-        "Dead letters whose retry has been due for more than a day.",
+        "Dead letters whose retry has been due for more than two hours.",
     )],
     prefetch: |tx, options| prefetch_totals(tx, options, true),
     run: |tx, cache| Box::pin(count_overdue(tx, cache)),
@@ -40,12 +40,12 @@ async fn count_overdue(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<
 
     let count = totals.overdue_count();
     let letters = counted(count, "dead letter has", "dead letters have");
-    let message = format!("{letters} been due for over a day");
+    let message = format!("{letters} been due for over two hours");
     let remedy = format!(
-        "Don't wait for the service. Turn its recovery on, or run {}.",
-        command!("replay --status will-be-retried --older-than 1d")
+        "Don't wait for the service, but run {}.",
+        command!("replay --status will-be-retried --older-than 2h")
     );
-    let command = "dlq groups --status will-be-retried --older-than 1d";
+    let command = "dlq groups --status will-be-retried --older-than 2h";
     let reading = reading(count, was_requested, message, command, &remedy);
     Ok(reading.with_cause(RECOVERY_IS_BEHIND.to_owned()))
 }

@@ -12,7 +12,7 @@ SELECT
     ) AS other_owner,
     (
         SELECT min(pg_get_userbyid(c.relowner)::text) FROM pg_class AS c
-        WHERE c.relname = 'wh_outbox' HAVING NOT bool_or(pg_has_role(c.relowner, 'USAGE'))
+        WHERE c.relname = 'wh_outbox' HAVING NOT bool_or(pg_has_role(c.relowner, 'MEMBER'))
     ) AS service_owner,
     ARRAY(
         SELECT format('%I.%I', n.nspname, c.relname)

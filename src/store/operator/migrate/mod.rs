@@ -105,7 +105,7 @@ pub struct MigrationStatus {
     pub schema_exists: bool,
     /// The role that owns its tables, unless this role has its privileges.
     pub other_owner: Option<String>,
-    /// The role that owns a service's outbox, unless this role has the privileges of such an owner.
+    /// The role that owns a service's outbox, unless this role is a member of such an owner.
     pub service_owner: Option<String>,
     /// All migrations that whizbang or the database has, in their order.
     pub migrations: Vec<Migration>,
@@ -537,6 +537,6 @@ mod tests {
     fn the_probe_detects_the_newest_migration() {
         let newest = operator_migrator().iter().map(|it| it.version).max();
         let hint = "`operator_capabilities` must look for something that the new migration changes";
-        assert_eq!(newest, Some(28), "{hint}");
+        assert_eq!(newest, Some(29), "{hint}");
     }
 }

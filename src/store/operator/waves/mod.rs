@@ -85,7 +85,7 @@ pub async fn find_of_other_replays(
     operation: Uuid,
     messages: Vec<Uuid>,
 ) -> Result<BTreeSet<Uuid>> {
-    if messages.is_empty() {
+    if messages.is_empty() || !tx.capabilities().operations_readable {
         return Ok(BTreeSet::new());
     }
     let query = statement(OF_OTHER_REPLAYS)

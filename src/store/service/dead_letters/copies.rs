@@ -33,6 +33,13 @@ queries! {
         FROM json_populate_record(NULL::wh_dead_letters, $values::text::json) AS r"],
         needs: ["wh_dead_letters"];
 
+    NAMED = ["
+        SELECT d.dead_letter_id, d.source_id FROM wh_dead_letters AS d WHERE d.dead_letter_id = ANY ($ids)
+        UNION
+        SELECT d.dead_letter_id, d.source_id FROM wh_dead_letters AS d
+        WHERE d.source_id = ANY ($ids) AND d.source_table = ANY (source_tables())"],
+        needs: ["wh_dead_letters"];
+
     BODIES = ["
         SELECT dead_letter_id AS id, envelope::text AS line FROM wh_dead_letters
         WHERE dead_letter_id = ANY ($ids) AND envelope IS NOT NULL"],
@@ -155,6 +162,12 @@ pub async fn evaluate_filter(
 #[derive(FromRow)]
 struct CopyCountRow {
     count: i64,
+}
+
+/// Finds the dead letters with these ids, or of these messages. Returns both ids of each.
+pub async fn find_named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<(Uuid, Uuid)>> {
+    let query = statement(NAMED).param("ids", ids);
+    tx.fetch_all("find the dead letters", query).await
 }
 
 /// Counts the dead letters that [`fetch_page`] will return over a whole export. Times out after

@@ -42,10 +42,7 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::lenient::{DeepJson, LossyText};
 use crate::store::postgres::query::{NOTHING, Query};
 use crate::store::postgres::read::{DecodedRow, ReadTx, UnreadableRow};
-use crate::store::postgres::statement::{Statement, statement};
-
-/// From how many rows a page, with its error texts, can take long on a slow link.
-const MANY_ROWS: i64 = 200;
+use crate::store::postgres::statement::{MANY_ROWS, Statement, statement};
 
 const PAGE: &str = include_str!("page.sql");
 
@@ -166,7 +163,7 @@ async fn list_among(
     let omission = partial_reads::narrow_search(tx, filter, order).await?;
 
     let list = page.bind(LIST, admitted, tx);
-    if limit > MANY_ROWS {
+    if limit > MANY_ROWS as i64 {
         tx.allow_slow_transfer();
     }
     let rows: Vec<(ListedAt, _)> = tx

@@ -38,7 +38,7 @@ struct TotalsBucket {
     source_table: Recorded<SourceTable>,
     hours_ago: Option<usize>,
     count: i64,
-    /// How many of them have been due for a retry for more than a day.
+    /// How many of them have been due for a retry for more than two hours.
     overdue: i64,
     /// How many of them were given up in the last day without a disposition.
     unexplained: i64,
@@ -161,7 +161,7 @@ impl DeadLetterVitals {
         self.sum(TotalsBucket::will_be_retried)
     }
 
-    /// Counts those of them that have been due for more than a day.
+    /// Counts those of them that have been due for more than two hours.
     pub fn overdue_count(&self) -> i64 {
         self.buckets.iter().map(|bucket| bucket.overdue).sum()
     }

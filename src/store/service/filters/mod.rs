@@ -121,6 +121,7 @@ pub(super) fn bind_work_filter_with_cutoff(
             "poison_tries",
             filter.poison_threshold.map(PoisonThreshold::to_vec),
         )
+        .param("suspects", non_empty(filter.crash_suspects.clone()))
         .param("admitted_keys", admitted.work_row_keys());
     bind_exclusions(statement, &filter.messages.exclusions)
 }

@@ -3,9 +3,10 @@
 , passing AS NOT MATERIALIZED (
     SELECT w.*
     FROM queued AS w
-    WHERE ($min_attempts::int IS NULL OR w.tries >= $min_attempts)
+    WHERE (($min_attempts::int IS NULL OR w.tries >= $min_attempts)
+           AND ($poison_tries::int[] IS NULL OR w.tries >= value_for_table($poison_tries, w.source_table))
+           OR $suspects::uuid[] IS NOT NULL AND w.message_id = ANY ($suspects))
       AND ($max_attempts::int IS NULL OR w.tries <= $max_attempts)
-      AND ($poison_tries::int[] IS NULL OR w.tries >= value_for_table($poison_tries, w.source_table))
       AND (NOT $never_attempted OR w.attempts = 0)
       AND ($failure_reasons::int[] IS NULL OR w.failure_reason = ANY ($failure_reasons)
            -- A new row has the reason `unknown` too.

@@ -31,8 +31,7 @@ WITH replayed AS MATERIALIZED (
     JOIN LATERAL sent_letter_by_id(item.dead_letter_id) AS d ON d.recovered_at IS NULL
     LEFT JOIN LATERAL item_at(item.operation_id, item.ordinal) AS image ON true
     CROSS JOIN LATERAL (
-        -- Scope and priority are read from the body only if the dead letter did not save them. A handler is named
-        -- after its type, cut to fit the column's 500 characters.
+        -- Scope and priority are read from the body only if the dead letter did not save them.
         SELECT jsonb_build_object(
             'envelope_type', default_envelope_type(d.sent_type),
             'is_event', false, 'flags', 0,
@@ -41,8 +40,7 @@ WITH replayed AS MATERIALIZED (
                 THEN coalesce(nullif(try_int(coalesce(d.envelope #>> '{event_data,Priority}', d.envelope #>> '{event_data,pri}')), 0),
                               default_priority()) END
         ) || CASE WHEN is_received(d) THEN jsonb_build_object(
-            'handler_name', left(substring(regexp_replace(d.sent_type, '[`,[].*$', '') FROM '[^.+]*$'),
-                                 500 - length('Handler')) || 'Handler',
+            'handler_name', handler_name_of(d.sent_type),
             'source_service_id', try_uuid(d.envelope #>> '{event_data,sid}'),
             'source_commit_sequence', coalesce(origin_sequence_of(d.envelope -> 'event_data'), 0),
             'source_stream_version', origin_version_of(d.envelope -> 'event_data')

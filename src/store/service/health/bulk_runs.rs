@@ -7,9 +7,11 @@ use crate::base::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
+use crate::store::service::streams::rebuilds;
 
 queries! {
-    TROUBLED = [include_str!("bulk_runs/troubled.sql")], needs: ["wh_multi_stream_run_streams"];
+    TROUBLED = [rebuilds::LATEST, include_str!("bulk_runs/troubled.sql")],
+        needs: ["wh_multi_stream_run_streams"];
 }
 
 const ERROR_CONTEXT: &str = "check the bulk commands";
@@ -19,6 +21,8 @@ const TABLES: [&str; 2] = ["wh_multi_stream_runs", "wh_multi_stream_run_streams"
 #[derive(Clone, Debug, FromRow)]
 pub struct TroubledRun {
     pub run_id: Uuid,
+    /// Set for a `stream rebuild` with streams that need another. It stands for all its runs.
+    pub operation_id: Option<Uuid>,
     pub command_type: String,
     pub created_at: Instant,
     pub is_overdue: bool,

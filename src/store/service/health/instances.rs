@@ -29,6 +29,8 @@ columns!(InstanceFacts {
     instance_id,
     host_name,
     live,
+    has_stopped,
+    is_probably_dead,
     started_at,
     last_heartbeat_at,
     liveness_window_seconds

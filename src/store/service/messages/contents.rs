@@ -1,5 +1,7 @@
 //! Looks up the type, the tenant and the payload of messages that are still stored.
 
+use std::collections::BTreeMap;
+
 use sqlx::FromRow;
 use uuid::Uuid;
 
@@ -12,13 +14,14 @@ queries! {
     OF_EVENTS = ["
         SELECT e.event_id AS id, NULL::text AS queue,
                NULL::text AS message_type, e.scope ->> 't' AS tenant,
+               NULL::uuid AS event_id, NULL::text AS event_type,
                CASE WHEN $with_payloads THEN e.event_data::text END AS payload
         FROM events AS e
         WHERE e.event_id = ANY ($ids)"];
     OF_DEAD_LETTERS = [include_str!("contents/dead_letters.sql")], needs: ["wh_dead_letters"];
 }
 
-#[derive(Clone, Debug, FromRow)]
+#[derive(Clone, Debug, Default, FromRow)]
 pub struct MessageContents {
     /// The id of the dead letter, the queued message or the stored event.
     pub id: Uuid,
@@ -27,6 +30,9 @@ pub struct MessageContents {
     /// The message type, or the name of the projection.
     pub message_type: Option<String>,
     pub tenant: Option<String>,
+    /// The event of a projection item.
+    pub event_id: Option<Uuid>,
+    pub event_type: Option<String>,
     /// The unredacted JSON, if it was requested and is still stored.
     pub payload: Option<String>,
 }
@@ -45,4 +51,21 @@ pub async fn fetch(
         found.append(&mut tx.fetch_all("look up the messages", find).await?);
     }
     Ok(found)
+}
+
+/// Like [`fetch`] without payloads, for ids whose kind is known.
+pub async fn fetch_by_id(
+    tx: &mut ReadTx<'_>,
+    dead_letters: &[Uuid],
+    work_rows: &[Uuid],
+) -> Result<BTreeMap<Uuid, MessageContents>> {
+    let mut found: Vec<MessageContents> = Vec::new();
+    for (query, ids) in [(OF_DEAD_LETTERS, dead_letters), (OF_WORK_ROWS, work_rows)] {
+        if !ids.is_empty() {
+            let find = statement(query).param("ids", ids);
+            let find = find.param("with_payloads", false);
+            found.append(&mut tx.fetch_all("look up the messages", find).await?);
+        }
+    }
+    Ok(found.into_iter().map(|it| (it.id, it)).collect())
 }

@@ -9,10 +9,11 @@ pub mod rejections;
 pub mod rerun;
 pub mod search;
 pub mod short_ids;
+pub mod stored_events;
 pub mod subjects;
 pub mod tenants;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
@@ -22,7 +23,6 @@ use super::health::instances;
 use super::work_rows;
 use super::work_rows::waits::WaitRecords;
 use crate::base::ids::parse_uuid;
-use crate::domain::attempt_limit::RetryEnds;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::trace::{MessageTrace, TracedCursor, TracedSchedule};
 use crate::domain::work_row::WorkRow;
@@ -79,26 +79,7 @@ queries! {
 /// Collects everything that the service has on an id, which may be that of a message, a
 /// projection's work row, an event or a dead letter.
 pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
-    let mut trace = MessageTrace {
-        message_id: id,
-        work_rows: Vec::new(),
-        waits: BTreeMap::new(),
-        retry_ends: RetryEnds::default(),
-        dead_letters: Vec::new(),
-        event: None,
-        deduplication: None,
-        schedule_runs: Vec::new(),
-        schedule: None,
-        receptors: Vec::new(),
-        cursors: Vec::new(),
-        operations: Vec::new(),
-        live_instances: BTreeSet::new(),
-        rules: tx.rules(),
-        work_row_errors: Vec::new(),
-        dead_letter_errors: Vec::new(),
-        not_searched: Vec::new(),
-    };
-
+    let mut trace = MessageTrace::new(id, tx.rules());
     work_rows::note_hidden_lock_waiters(tx);
 
     // The id is almost always a message id, in which case one batch fetches everything.
@@ -149,7 +130,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     load_cursors(tx, &mut trace).await?;
     load_schedule(tx, &mut trace).await?;
     if trace.work_rows.iter().any(|row| row.instance_id.is_some()) {
-        trace.live_instances = instances::fetch_live_ids(tx).await?;
+        trace.instances = instances::list(tx).await?;
     }
 
     Ok(trace)

@@ -12,7 +12,7 @@ use crate::store::postgres::read::{ReadTx, columns, read};
 use crate::store::postgres::statement::{Statement, statement, statement_if};
 
 queries! {
-    EVENT = [include_str!("other_tables/event.sql")];
+    pub(super) EVENTS = [include_str!("other_tables/event.sql")];
     DEDUPLICATION = [include_str!("other_tables/deduplication.sql")],
         needs: ["wh_message_deduplication"];
     RECEPTORS = [include_str!("other_tables/receptors.sql")],
@@ -82,7 +82,7 @@ pub(super) fn search_queries(tx: &ReadTx<'_>, event: Uuid, message: Uuid) -> [St
     let query_on = |table, sql| statement_if(tx.capabilities().has_table(table), sql);
 
     [
-        query_on("wh_event_store", EVENT).param("event", event),
+        query_on("wh_event_store", EVENTS).param("events", vec![event]),
         query_on("wh_message_deduplication", DEDUPLICATION).param("message", message),
         query_on("wh_receptor_processing", RECEPTORS).param("event", event),
         query_on("wh_schedule_runs", SCHEDULE_RUNS).param("message", message),

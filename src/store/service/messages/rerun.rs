@@ -1,5 +1,5 @@
-//! Reads the evidence that [`crate::domain::rerun`] judges, for dead letters, exported dead letters
-//! or work rows.
+//! Reads the evidence that [`crate::domain::rerun`] judges, for dead letters, exported dead letters,
+//! work rows or stored events.
 
 use std::collections::BTreeMap;
 
@@ -47,6 +47,8 @@ queries! {
 
     OF_WORK_ROWS = [include_str!("rerun/of_work_rows.sql"), EVIDENCE];
 
+    OF_EVENTS = [include_str!("rerun/of_events.sql"), EVIDENCE];
+
     // When these streams were purged. A marker for one projection is not a purge of the stream
     // (facts §1.17).
     PURGED = ["
@@ -80,19 +82,21 @@ pub async fn fetch_evidence(
     messages: &[MessageSource<'_>],
 ) -> Result<EvidenceById> {
     let mut evidence = EvidenceById::new();
-    for query in bind_sources(messages, [OF_DEAD_LETTERS, OF_WORK_ROWS, OF_EXPORTED]) {
+    let queries = [OF_DEAD_LETTERS, OF_WORK_ROWS, OF_EVENTS, OF_EXPORTED];
+    for query in bind_sources(messages, queries) {
         evidence.extend(read_evidence(tx, query).await?);
     }
     Ok(evidence)
 }
 
-/// Builds a statement for each kind of source among `messages`. The three queries take `$ids`,
-/// `$tables` with `$ids`, and `$lines`.
+/// Builds a statement for each kind of source among `messages`. The queries take `$ids`, `$tables`
+/// with `$ids`, `$ids` again, and `$lines`.
 pub(in crate::store) fn bind_sources(
     messages: &[MessageSource<'_>],
-    [of_dead_letters, of_work_rows, of_exported]: [Query; 3],
+    [of_dead_letters, of_work_rows, of_events, of_exported]: [Query; 4],
 ) -> Vec<Statement> {
     let mut dead_letter_ids = Vec::new();
+    let mut event_ids = Vec::new();
     let (mut tables, mut row_ids) = (Vec::new(), Vec::new());
     let (mut lines, mut line_bytes) = (Vec::new(), 0);
     let mut statements = Vec::new();
@@ -103,6 +107,7 @@ pub(in crate::store) fn bind_sources(
                 tables.push(table.wh_name());
                 row_ids.push(id);
             }
+            MessageSource::StoredEvent(id) => event_ids.push(id),
             MessageSource::Exported { line, .. } => {
                 lines.push(line.to_owned());
                 line_bytes += line.len();
@@ -121,6 +126,9 @@ pub(in crate::store) fn bind_sources(
     if !row_ids.is_empty() {
         let query = statement(of_work_rows).param("tables", tables);
         statements.push(query.param("ids", row_ids));
+    }
+    if !event_ids.is_empty() {
+        statements.push(statement(of_events).param("ids", event_ids));
     }
     if !lines.is_empty() {
         statements.push(statement(of_exported).param("lines", lines));
@@ -172,6 +180,12 @@ fn find_unchecked(
 /// Returns the guard against purged streams, if this role can't read its table.
 pub fn find_unchecked_purges(tx: &ReadTx<'_>) -> Option<UncheckedGuard> {
     find_unchecked(tx, GuardQuestion::IsPurged, &[PURGE_MARKERS])
+}
+
+/// Returns a guard against purged, archived or truncated streams whose table this role can't read.
+pub fn find_unchecked_lifecycle(tx: &ReadTx<'_>) -> Option<UncheckedGuard> {
+    find_unchecked_purges(tx)
+        .or_else(|| find_unchecked(tx, GuardQuestion::IsStreamClosed, &LIFECYCLE))
 }
 
 async fn read_evidence(tx: &mut ReadTx<'_>, query: Statement) -> Result<EvidenceById> {

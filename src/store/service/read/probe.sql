@@ -45,7 +45,7 @@ WHERE c.relname = ANY ('{
     wh_archive_restore_requests, wh_receptor_handled, wh_receptor_handled_coverage, wh_perspective_applied,
     wh_collective_apply_progress, wh_mixed_stream_allowances, wh_message_type_registry,
     wh_role_assignments, wh_published_partition_assignment, wh_perspective_registry, wh_unique_emission_claims,
-    wh_multi_stream_runs, wh_multi_stream_run_streams,
+    wh_multi_stream_runs, wh_multi_stream_run_streams, wh_perspective_snapshots,
     wh_lock_waiters, wh_operating_state, wh_operating_state_history, wh_operating_fleet_instances,
     operations, items, all_items, masked_items, requests, notifications,
     idx_outbox_stream_run, wh_dead_letters_source_lookup_idx, findings_probed_idx
@@ -63,10 +63,11 @@ WHERE p.proname = ANY ('{
     wh_instance_may_claim, wh_role_is_held, wh_partition_map_is_valid,
     wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort,
     fetch_outbox_batch, fetch_outbox_batch_in_stream_order,
-    claim_orphaned_outbox, move_to_dead_letters, submit_request, abandon_request
+    claim_orphaned_outbox, move_to_dead_letters, submit_request, needs_approval, wh_record_multi_stream_run
 }'::name[])
-  -- Every service has these two. They are listed, under other names, only if the claim takes a stream's rows in runs, and
-  -- if the move is broken: it compares its argument with a table's name that a driver has qualified with the schema.
+  -- Every service has the first two. They are listed, under other names, only if the claim takes a stream's rows in runs,
+  -- and if the move is broken: it compares its argument with a table's name that a driver has qualified with the schema.
   AND CASE p.proname WHEN 'claim_orphaned_outbox' THEN 'p_run_length' = ANY (p.proargnames)
                      WHEN 'move_to_dead_letters' THEN pg_catalog.strpos(p.prosrc, '.wh_outbox'' THEN') > 0
+                     WHEN 'needs_approval' THEN pg_catalog.strpos(p.prosrc, 'redeliver') > 0
                      ELSE true END;

@@ -102,6 +102,7 @@ fn shape_definition(
         "stateful_inbox" => table("wh_inbox"),
         "stateless_inbox" => format!("(SELECT * FROM {} AS t WHERE false)", table("wh_inbox")),
         "work" => subquery(include_str!("shapes/work.sql")),
+        "instance_rows" => subquery(include_str!("shapes/instance_rows.sql")),
         "scheduled_rows" => subquery(include_str!("shapes/scheduled_rows.sql")),
         "outbox_queue" => subquery(include_str!("shapes/outbox_queue.sql")),
         "inbox_queue" => subquery(include_str!("shapes/inbox_queue.sql")),
@@ -234,7 +235,7 @@ const NO_OPERATIONS: &str = "
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,
 /// its table, and the columns that statements read.
-const OPTIONAL_SHAPES: [(&str, &str, &str); 17] = [
+const OPTIONAL_SHAPES: [(&str, &str, &str); 19] = [
     (
         "registered_types",
         "wh_message_type_registry",
@@ -320,7 +321,18 @@ const OPTIONAL_SHAPES: [(&str, &str, &str); 17] = [
     (
         "applied_events",
         "wh_perspective_applied",
-        "NULL::uuid AS event_id, NULL::text AS perspective_name",
+        "NULL::uuid AS event_id, NULL::text AS perspective_name, NULL::uuid AS stream_id,
+         NULL::timestamptz AS applied_at",
+    ),
+    (
+        "instance_evictions",
+        "wh_instance_evictions",
+        "NULL::uuid AS instance_id, NULL::timestamptz AS evicted_at, NULL::text AS reason",
+    ),
+    (
+        "service_log",
+        "wh_log",
+        "NULL::uuid AS message_id, NULL::text AS source",
     ),
 ];
 

@@ -7,6 +7,7 @@ mod blocked;
 pub mod delays;
 mod occurrence;
 mod oldest;
+pub mod rebuilds;
 pub mod resolve;
 mod rows;
 mod timeline;

@@ -2,6 +2,7 @@
 
 pub mod backlog;
 pub mod claim_window;
+pub mod crash_loop;
 pub mod failing_streams;
 pub mod failing_types;
 pub mod followers;
@@ -11,6 +12,7 @@ pub mod parks;
 pub mod pauses;
 pub mod poison;
 pub mod retry_ends;
+pub mod troubled;
 pub mod waits;
 
 use std::collections::BTreeSet;

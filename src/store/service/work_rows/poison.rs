@@ -7,12 +7,13 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::domain::filter::WorkFilter;
 use crate::domain::histogram::age_bounds;
+use crate::domain::new_errors::FailingRows;
 use crate::domain::sort_order::{CandidateOrder, TimeOrder};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::depth::ScanCutoff;
-use crate::store::postgres::read::{DecodedRow, ReadTx};
+use crate::store::postgres::read::{DecodedRow, ReadTx, columns};
 use crate::store::service::filters;
 use crate::store::service::filters::verdict_filter::{self, AdmittedRows};
 use crate::store::service::fragments::on_work_rows;
@@ -22,6 +23,12 @@ use crate::store::service::work_rows;
 queries! {
     LIST = on_work_rows(include_str!("poison/list.sql"));
     LIST_BY_TIME = on_work_rows(include_str!("poison/list_by_time.sql"));
+    ATTEMPTED_BY_ERROR = on_work_rows("
+        SELECT error_start(p.error) AS error, p.tries, has_long_wait(p) AS is_parked, count(*) AS count,
+               max(p.created_at) AS newest, min(p.scheduled_for) AS first_due_at
+        FROM passing AS p
+        WHERE p.tries > 0 AND is_failing(p, p.tries)
+        GROUP BY 1, 2, 3");
     HISTOGRAM = on_work_rows(include_str!("poison/histogram.sql"));
 }
 
@@ -97,10 +104,29 @@ pub async fn list(
     query = if by_attempts {
         query.param("after_tries", after.and_then(|after| after.tries))
     } else {
-        query.param("newest_first", order == CandidateOrder::Newest)
+        query
+            .param("newest_first", order == CandidateOrder::Newest)
+            .param("only_ids", None::<Vec<Uuid>>)
     };
 
     tx.fetch_keyed("list the poison candidates", "message_id", query)
+        .await
+}
+
+/// Returns the rows with these ids that pass the SQL conditions of the filter, unsorted.
+pub async fn list_by_id(
+    tx: &mut ReadTx<'_>,
+    filter: &WorkFilter,
+    ids: &[Uuid],
+) -> Result<Vec<PoisonCandidate>> {
+    let query = filters::bind_work_filter(LIST_BY_TIME, filter, &AdmittedRows::ANY, tx.now())
+        .param("only_ids", ids)
+        .param("after_time", None::<Instant>)
+        .param("after_id", None::<Uuid>)
+        .param("inclusive_tables", None::<Vec<&str>>)
+        .param("newest_first", false)
+        .param("limit", ids.len() as i64);
+    tx.fetch_keyed("read the messages", "message_id", query)
         .await
 }
 
@@ -200,5 +226,26 @@ pub async fn count(
         .param("by_error", by == FailedRowCountBy::Error);
 
     tx.for_each_row("count the failed rows", count, &mut on_group)
+        .await
+}
+
+columns!(FailingRows {
+    error,
+    tries,
+    is_parked,
+    count,
+    newest,
+    first_due_at
+});
+
+/// Streams the failing rows that pass the filter, in groups.
+pub async fn list_failing(
+    tx: &mut ReadTx<'_>,
+    filter: &WorkFilter,
+    on_group: impl FnMut(FailingRows),
+) -> Result<()> {
+    let admitted = verdict_filter::admitted_work_rows(tx, filter).await?;
+    let query = filters::bind_work_filter(ATTEMPTED_BY_ERROR, filter, &admitted, tx.now());
+    tx.for_each_row("count the failed rows", query, on_group)
         .await
 }

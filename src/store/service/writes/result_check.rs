@@ -256,7 +256,7 @@ pub(super) async fn expect_no_deviations<const N: usize>(
 }
 
 /// Builds the error for a change whose result differs from its plan.
-pub(in crate::store) fn deviation_error(detail: &str) -> Error {
+pub fn deviation_error(detail: &str) -> Error {
     let message = format!("the result in the database differs from the plan: {detail}");
     Error::new(ExitStatus::Failed, message).hint(format!("run {}", command!("doctor")))
 }

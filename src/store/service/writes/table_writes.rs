@@ -15,7 +15,7 @@ queries! {
 
 /// The tables that our changes are known to write. An undo restores them, or warns about what it
 /// can't restore.
-const EXPECTED_TABLES: [&str; 17] = [
+const EXPECTED_TABLES: [&str; 20] = [
     "wh_outbox",
     "wh_inbox",
     "wh_inbox_state",
@@ -31,6 +31,10 @@ const EXPECTED_TABLES: [&str; 17] = [
     "wh_stream_digests",
     "wh_unsequenced_digest_changes",
     "wh_stream_lifecycle",
+    // A rebuild writes these, and can't be undone.
+    "wh_multi_stream_runs",
+    "wh_multi_stream_run_streams",
+    "wh_perspective_snapshots",
     // The service rebuilds these automatically.
     "wh_active_streams",
     "wh_doorbell_queue",

@@ -170,6 +170,7 @@ impl SelectionFacts {
                 LetterAction::Inspect
                 | LetterAction::Try
                 | LetterAction::Preview
+                | LetterAction::Rebuild
                 | LetterAction::DecideOnOrder => None,
             })
             .collect()

@@ -234,6 +234,7 @@ fn group(verdict: Verdict, members: Vec<ListedLetter>) -> Item {
         fingerprints: Vec::new(),
         classes: [(class, count)].into(),
         is_open: true,
+        is_of_projection: false,
         message_types: Vec::new(),
         newest_ids: Vec::new(),
     };

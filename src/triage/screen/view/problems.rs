@@ -6,6 +6,7 @@ use unicode_width::UnicodeWidthStr;
 
 use super::pane;
 use crate::base::duration::format_coarse;
+use crate::monitoring::health::attention::ALL_CLEAR;
 use crate::output::format::{Layout, Mark, Tone};
 use crate::output::terminal::parse_styles;
 use crate::triage::screen::board::{Board, Pane, ProblemRow};
@@ -61,7 +62,7 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, board: &Board) {
     }
 }
 
-/// Says that nothing needs attention, if that is known.
+/// Says that no message is in trouble, if that is known.
 fn all_clear(board: &Board) -> Option<String> {
     let mut problems = board.inventory.problems.iter();
     let is_clear = board.figures.is_complete
@@ -75,7 +76,7 @@ fn all_clear(board: &Board) -> Option<String> {
     {
         "Only postponed work is left"
     } else {
-        "Nothing needs attention"
+        ALL_CLEAR.trim_end_matches('.')
     };
     is_clear.then(|| words.to_owned())
 }

@@ -7,13 +7,14 @@ use super::{
     OVERRIDES, change_command, insert_dead_letters, plan_replay, replay_command, run_with_worker,
     show_outcomes, summary, totals,
 };
+use crate::support::change::change;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::support::worker::{RowOutcome, Worker};
+use crate::support::worker::{RowOutcome, Worker, publish};
 
 /// Gives each replayed outbox message another outcome; the sixth keeps waiting. Returns the ids of
 /// the messages.
@@ -75,7 +76,7 @@ async fn give_each_message_an_outcome(db: &TestDatabase, linked: bool) -> Vec<Uu
 async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     insert_dead_letters(&db, 6).await;
 
-    // In eras that link a dead letter to its message, only the service requeues inbox messages.
+    // In eras that link a dead letter to its message, the service requeues these inbox messages.
     let linked = db.era() >= Era::V0_4521;
     let count = if linked { 6 } else { 7 };
     if !linked {
@@ -217,4 +218,19 @@ async fn operation_watch_waits_until_the_messages_are_processed(db: TestDatabase
         (ran, summary(&output.expect_status(0))["settled"].as_u64()),
         (9, Some(9))
     );
+}
+
+#[suite::test(any_era)]
+async fn a_script_that_follows_a_replay_gets_only_the_outcomes(db: TestDatabase) {
+    let letter = db.insert(DeadLetter::outbox_without_stream()).await;
+    let replay = format!("replay {letter} --allow-lossy --follow");
+
+    let running = change(&db, &replay).json_output().spawn();
+    db.wait_until("SELECT count(*) > 0 FROM wh_outbox").await;
+    publish(&db, "true").await;
+
+    let report = running.wait().expect_status(0).json();
+    assert_eq!(report["kind"], "operation-outcomes");
+    assert_eq!(report["data"][0]["count"], 1);
+    assert_eq!(report["summary"]["waiting"], 0);
 }

@@ -4,7 +4,6 @@ use super::SagaDetails;
 use super::timeline::SagaTimelineEntry;
 use crate::base::sentences::capitalize;
 use crate::domain::saga::need::{NeedKind, SagaNeed};
-use crate::domain::saga::steps::SagaCompletion;
 use crate::domain::saga::stuck::StuckCriterion;
 use crate::domain::saga::{SagaStatus, library};
 use crate::output::format::{Cell, Entry, Field, Layout, Mark, Screen, Text, fields};
@@ -37,7 +36,7 @@ pub(super) fn draw(rows: &[SagaRow<SagaDetails>], layout: &Layout) -> Screen {
                     .fields(fields(row, layout));
             });
 
-        let steps = details.completion.iter().flat_map(step_entries);
+        let steps = step_entries(details).into_iter();
         add_section(
             &mut screen,
             if row.status.is_terminal() == Some(true) {
@@ -177,17 +176,28 @@ fn fields(row: &SagaRow<SagaDetails>, layout: &Layout) -> [(&'static str, Option
     .map(|(label, value)| (label, value.map(Text::data)))
 }
 
-fn step_entries(completion: &SagaCompletion) -> impl Iterator<Item = Entry> {
-    [
-        (&completion.done, Mark::Done, "done"),
-        (&completion.unknown, Mark::Unknown, "unknown"),
-        (&completion.unfinished, Mark::Failed, "not recorded"),
-    ]
-    .into_iter()
-    .flat_map(|(names, mark, status)| {
-        let entry = move |name: &String| Entry::marked(mark, Text::data(name)).cell(status);
-        names.iter().map(entry)
-    })
+fn step_entries(details: &SagaDetails) -> Vec<Entry> {
+    let Some(completion) = &details.completion else {
+        return Vec::new();
+    };
+    let is_recorded = |name: &&String| details.steps.iter().flatten().any(|it| it.name == **name);
+    let (undone, missing) = completion.unfinished.iter().partition(is_recorded);
+
+    let mut entries = Vec::new();
+    for (names, mark, status) in [
+        (Vec::from_iter(&completion.done), Mark::Done, "done"),
+        (
+            Vec::from_iter(&completion.unknown),
+            Mark::Unknown,
+            "unknown",
+        ),
+        (undone, Mark::Failed, "not done"),
+        (missing, Mark::Failed, "not recorded"),
+    ] {
+        let entry = |name: &String| Entry::marked(mark, Text::data(name)).cell(status);
+        entries.extend(names.into_iter().map(entry));
+    }
+    entries
 }
 
 fn problem_entry(problem: &SagaTimelineEntry) -> Entry {

@@ -277,8 +277,18 @@ fn suggest_for_page(
         )
     });
     let mut steps = Vec::from_iter(first.map(|row| {
-        let show = command!("saga show {}", quote(&row.saga.saga_id));
-        NextStep::new(&show, "see what to do")
+        let id = quote(&row.saga.saga_id);
+        let has_probes = |it: &SagaDefinition| it.name == row.kind && !it.probes.is_empty();
+        let has_failed = |need: &SagaNeed| need.status == SagaStatus::CompensationFailed;
+        // `saga show` would only lead there too.
+        if row.need.as_ref().is_some_and(has_failed) && definitions.iter().any(has_probes) {
+            NextStep::new(
+                &command!("saga probe {id}"),
+                "see whether a refund is still owed",
+            )
+        } else {
+            NextStep::new(&command!("saga show {id}"), "see what to do")
+        }
     }));
 
     steps.extend(replay);

@@ -8,6 +8,7 @@ use uuid::Uuid;
 use super::{MAX_NEWEST_IDS, SignatureGroup};
 use crate::base::instant::Instant;
 use crate::domain::signature::ErrorSignature;
+use crate::domain::tables::WorkTable;
 use crate::store::service::filters::verdict_filter::{AdmittedRows, DeadLetterFailure};
 
 const MAX_FINGERPRINTS: usize = 10;
@@ -27,6 +28,7 @@ struct Member {
     label_index: usize,
     needs_decision: bool,
     is_open: bool,
+    is_of_projection: bool,
 }
 
 /// The texts of a member, which are stored once for all members that share them.
@@ -60,6 +62,7 @@ impl GroupMembers {
                 label_index,
                 needs_decision: letter.needs_decision,
                 is_open: letter.is_open,
+                is_of_projection: letter.failure.source_table.is(WorkTable::Perspective),
             });
     }
 
@@ -110,6 +113,7 @@ fn sum_up(
         fingerprints: fingerprints.into_iter().take(MAX_FINGERPRINTS).collect(),
         classes: BTreeMap::new(),
         is_open: members.iter().any(|member| member.is_open),
+        is_of_projection: members.iter().all(|member| member.is_of_projection),
         message_types: Vec::from_iter(distinct(|labels| labels.message_type.clone())),
         newest_ids: members
             .iter()

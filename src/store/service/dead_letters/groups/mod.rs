@@ -62,6 +62,8 @@ pub struct SignatureGroup {
     pub classes: BTreeMap<ErrorClass, i64>,
     /// Whether any member has yet to be requeued or given up.
     pub is_open: bool,
+    /// Whether every member is an event that a projection gave up.
+    pub is_of_projection: bool,
     /// The members' types or projections.
     pub message_types: Vec<String>,
     /// The newest members.

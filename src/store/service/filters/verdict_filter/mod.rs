@@ -108,7 +108,7 @@ pub enum VerdictCounting {
 #[derive(FromRow)]
 pub(in crate::store) struct FailureRow {
     pub id: Uuid,
-    source_table: Recorded<SourceTable>,
+    pub source_table: Recorded<SourceTable>,
     message_id: Uuid,
     #[sqlx(try_from = "LossyText")]
     pub error: Option<String>,

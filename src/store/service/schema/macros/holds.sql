@@ -88,3 +88,35 @@ crowding_lanes($queue) :=
         WHERE r.stream_id = head.stream_id AND r.line = head.line AND r.place > head.place AND r.wants_place
     ) AS behind
     WHERE behind.blocked > 0;
+
+-- `parked` or `failing` if a work row is in trouble by itself, and otherwise null.
+trouble_of($row, $table, $id, $tries) :=
+    CASE WHEN has_own_wait($row) AND (
+                  is_parked($row) OR has_failed_bit($row) AND NOT has_failed($row)
+                  OR (SELECT true
+                      FROM (SELECT * FROM schedule_changes AS c WHERE c.message_id = $id AND c.service = $service OFFSET 0) AS c
+                      WHERE wh_table_name(c.source_table) = $table AND c.kind <> 'rescheduled' AND c.is_standing
+                        AND keeps_schedule($row.scheduled_for, c.until)
+                      LIMIT 1))
+             THEN 'parked'
+         WHEN is_failing($row, $tries) OR $id = ANY ($suspects::uuid[]) THEN 'failing'
+    END;
+
+-- A crash or an unreachable broker reports no failure. One such attempt can be an ordinary restart.
+is_failing($row, $tries) := has_failed($row) OR $tries >= 3;
+
+-- The rows of a queue in troubled/queues.sql that are in trouble, or behind one that is. `$streams` has their streams.
+with_followers($queue) :=
+    SELECT r.source_table, r.message_id, r.created_at,
+           CASE WHEN r.is_behind AND (r.trouble IS NULL OR r.trouble = 'failing' AND r.attempts = 0) THEN 'blocked'
+                ELSE r.trouble END AS trouble
+    FROM (
+        SELECT r.*, r.stream_id IS NOT NULL AND r.line IS NOT NULL
+                    AND count(*) FILTER (WHERE holds_others(r)) OVER (PARTITION BY r.stream_id, r.line ORDER BY r.place)
+                        > holds_others(r)::int AS is_behind
+        FROM $queue AS r
+        WHERE r.stream_id = ANY ($streams) OR r.stream_id IS NULL AND r.trouble IS NOT NULL
+    ) AS r
+    WHERE r.trouble IS NOT NULL OR r.is_behind AND NOT r.has_own_wait;
+
+holds_others($row) := $row.trouble IS NOT NULL AND NOT $row.lets_pass;

@@ -96,6 +96,21 @@ scope_in_hops($hops) :=
     ORDER BY hop.place DESC
     LIMIT 1;
 
+-- The hops that a stored event's envelope needs. The store keeps at most one, without its stream, and without its scope if
+-- that is the row's (facts §18.10).
+hops_of_event($event) :=
+    SELECT jsonb_set(CASE WHEN kept.hops -> 0 IS NULL THEN '[{}]' ELSE kept.hops END, '{0}',
+               jsonb_build_object('ts', $event.created_at, 'md', jsonb_build_object('AggregateId', $event.stream_id))
+               || CASE WHEN jsonb_typeof($event.scope) = 'object' AND scope_in_hops(kept.hops) IS NULL
+                       THEN jsonb_build_object('sc', jsonb_build_object('v', jsonb_build_object('Sc', $event.scope)))
+                       ELSE '{}' END
+               || coalesce(kept.hops -> 0, '{}'))
+    FROM (SELECT coalesce($event.metadata -> 'Hops', $event.metadata -> 'hops')) AS kept (hops);
+
+-- The name of the handler that the service gives a received message, cut to fit the column's 500 characters.
+handler_name_of($message_type) :=
+    left(substring(regexp_replace($message_type, '[`,[].*$', '') FROM '[^.+]*$'), 500 - length('Handler')) || 'Handler';
+
 -- Like `MessageType::without_version`. A regular expression is slow, and only a generic type needs one.
 unversioned_type($name) :=
     CASE WHEN strpos($name COLLATE "default", '[') = 0 THEN split_part($name COLLATE "default", ', Version=', 1)
@@ -138,3 +153,6 @@ is_wrapper_type($name) := $name COLLATE "default" LIKE '%MessageEnvelope`1[[%' O
 
 -- Whether a stored type says nothing about the message.
 is_unknown_type($name) := lower(coalesce($name COLLATE "default", '')) IN ('', 'unknown') OR is_claim_type($name);
+
+-- Whether a row of wh_multi_stream_runs is a rebuild that whizbang has recorded. Other payloads need not be JSON.
+is_own_rebuild($run) := strpos($run.payload, '"RequestedBy":"whizbang operation ') > 0;

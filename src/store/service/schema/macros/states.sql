@@ -36,13 +36,13 @@ awaits_service($letter) :=
     has_recovery_status($letter, 'pending') AND $letter.recovered_at IS NULL AND NOT has_operator_decision($letter)
     AND $letter.source_table = ANY (source_tables());
 
--- Since when the service's retry has been due, if that is more than a day, or else null (facts §22.2). A change of ours can
--- make it due without a new time, so the day counts from that too.
+-- Since when the service's retry has been due, if that is more than two hours, or else null. Even a busy service scans
+-- once an hour (facts §16.3). A change of ours can make it due without a new time, so the wait counts from that too.
 overdue_since($letter) :=
-    CASE WHEN has_recovery_status($letter, 'pending') AND retry_due_at($letter) < now() - interval '1 day' THEN
+    CASE WHEN has_recovery_status($letter, 'pending') AND retry_due_at($letter) < now() - interval '2 hours' THEN
         CASE WHEN awaits_service($letter) AND has_retries_left($letter)
               AND (last_change_note_time($letter) COLLATE "C"
-                   > to_char((now() - interval '1 day') AT TIME ZONE 'UTC', note_time_format())) IS NOT TRUE
+                   > to_char((now() - interval '2 hours') AT TIME ZONE 'UTC', note_time_format())) IS NOT TRUE
              THEN retry_due_at($letter)
         END
     END;

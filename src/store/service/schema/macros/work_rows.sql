@@ -131,6 +131,11 @@ is_connected($instance) :=
     EXISTS (SELECT FROM pg_stat_get_activity(NULL) AS session
             WHERE session.application_name = session_name_of($instance));
 
+-- Whether a row of `instance_rows` has a heartbeat within its own window, a session or its lock.
+shows_life($instance) :=
+    $instance.last_heartbeat_at > now() - make_interval(secs => $instance.liveness_window_seconds)
+    OR $instance.has_session OR $instance.has_lock;
+
 -- Whether the service assigns work by its map of partitions.
 uses_partition_map() :=
     EXISTS (SELECT FROM wh_settings AS s WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map');

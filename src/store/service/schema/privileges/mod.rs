@@ -21,6 +21,7 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::dead_letters::campaigns::RELEASE_FUNCTION;
 use crate::store::service::health;
 use crate::store::service::sagas::library;
+use crate::store::service::streams::rebuilds;
 
 queries! {
     NEEDED = [include_str!("needed.sql")];
@@ -92,9 +93,11 @@ const REPAIR_VERBS: [&str; 3] = ["compensate", "complete", "reconcile"];
 /// Verbs that write findings.
 const FINDING_VERBS: [&str; 2] = ["invariant check", "finding resolve"];
 /// The remaining verbs that record an operation.
-const OTHER_CHANGE_VERBS: [&str; 8] = [
+const OTHER_CHANGE_VERBS: [&str; 10] = [
     "promote",
     "replay",
+    "redeliver",
+    "rebuild",
     "undo",
     "import",
     "edit",
@@ -223,6 +226,9 @@ impl RequiredPrivileges {
         }
 
         self.add_table("replay", "wh_message_deduplication", &["UPDATE"]);
+        self.add_table("redeliver", "wh_message_deduplication", &["DELETE"]);
+        self.add_table("redeliver", "wh_inbox", &["DELETE"]);
+        self.add_table("rebuild", "wh_perspective_snapshots", &["DELETE"]);
         self.add_table("undo", "wh_message_deduplication", &["UPDATE"]);
         self.add_table("undo", "wh_perspective_cursors", &["UPDATE"]);
         for verb in ["undo", "restore", "import"] {
@@ -270,6 +276,11 @@ impl RequiredPrivileges {
         self.add_functions("retry", &["compute_partition"]);
         self.add_functions("replay", &["compute_partition", GIVE_UP, SCHEDULE]);
         self.add_functions("replay", &RECOVERY_FUNCTIONS);
+        self.add_functions(
+            "redeliver",
+            &["store_inbox_messages", "wh_event_body_wire_form"],
+        );
+        self.add_functions("rebuild", &[rebuilds::RECORD_FUNCTION]);
         self.add_functions("edit", &["compute_partition", GIVE_UP]);
         self.add_functions("hold", &[HOLD]);
         self.add_functions("give-up", &[GIVE_UP]);

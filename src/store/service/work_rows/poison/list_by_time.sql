@@ -8,9 +8,10 @@ SELECT row.source_table, row.tries, row.message_id, row.stream_id, row.message_t
 FROM (
     SELECT p.*
     FROM passing AS p
-    WHERE $after_id::uuid IS NULL
-       OR continues_page((p.created_at, p.message_id), ($after_time::timestamptz, $after_id), $newest_first)
-       OR (p.created_at, p.message_id) = ($after_time, $after_id) AND p.source_table = ANY ($inclusive_tables::text[])
+    WHERE ($only_ids::uuid[] IS NULL OR p.message_id = ANY ($only_ids))
+      AND ($after_id::uuid IS NULL
+           OR continues_page((p.created_at, p.message_id), ($after_time::timestamptz, $after_id), $newest_first)
+           OR (p.created_at, p.message_id) = ($after_time, $after_id) AND p.source_table = ANY ($inclusive_tables::text[]))
     -- The direction is known at planning time, so the unused keys become constants and need no sorting.
     ORDER BY CASE WHEN $newest_first THEN p.created_at END DESC, CASE WHEN $newest_first THEN p.message_id END DESC,
              p.created_at, p.message_id

@@ -5,6 +5,7 @@ use ratatui::text::Line;
 use super::{Details, DetailsInput};
 use crate::base::sentences::as_sentence;
 use crate::base::text::counted;
+use crate::monitoring::health::attention::ALL_CLEAR;
 use crate::output::format::{Layout, Screen, Text, Tone};
 use crate::output::terminal::fold_line;
 use crate::triage::screen::board::Board;
@@ -15,7 +16,7 @@ use crate::triage::screen::model::selection::SelectionExtent;
 
 pub(super) fn describe_nothing(board: &Board) -> Screen {
     match board.inventory.problems[..] {
-        [] if board.figures.is_complete => Screen::with_headline("Nothing needs attention."),
+        [] if board.figures.is_complete => Screen::with_headline(ALL_CLEAR),
         [] => Screen::with_headline("No problem was found, but not everything could be checked."),
         _ => Screen::default(),
     }
