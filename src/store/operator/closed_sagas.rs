@@ -14,6 +14,7 @@ use crate::domain::saga::library::{ABANDONED, STALLED};
 use crate::domain::saga::{Saga, SagaDefinition, SagaMessageMatch, SagaStatus};
 use crate::error::{Error, Result};
 use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::Statement;
 use crate::store::service::configured::explain_query_failure;
 use crate::store::service::messages::rerun::bind_sources;
 use crate::store::service::sagas;
@@ -83,10 +84,7 @@ pub async fn find(
     lookup: &SagaLookup<'_>,
     messages: &[MessageIdentity<'_>],
 ) -> Result<SagasById> {
-    let queries = vec![
-        library::read_models_query(tx),
-        repairs::compensations_query(tx, messages, Vec::new()),
-    ];
+    let queries = first_queries(tx, messages);
     tx.prefetch("look for the messages' sagas", queries).await;
     let mut sagas_by_id = find_states(tx, lookup, messages).await?;
 
@@ -109,6 +107,14 @@ pub async fn find(
             .cloned();
     }
     Ok(sagas_by_id)
+}
+
+/// The queries that [`find`] begins with, for prefetching.
+pub fn first_queries(tx: &ReadTx<'_>, messages: &[MessageIdentity<'_>]) -> Vec<Statement> {
+    vec![
+        library::read_models_query(tx),
+        repairs::compensations_query(tx, messages, Vec::new()),
+    ]
 }
 
 /// Asks the service for the states of the messages' sagas.

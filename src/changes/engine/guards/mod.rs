@@ -25,7 +25,8 @@ use crate::settings::{FileSetting, Settings, Sourced};
 use crate::store::ReadTx;
 use crate::store::operator::closed_sagas::{self, SagaLookup};
 use crate::store::service::dead_letters::{self, ResolvedLetter};
-use crate::store::service::messages::rerun::fetch_evidence;
+use crate::store::service::messages::rejections;
+use crate::store::service::messages::rerun::{evidence_queries, fetch_evidence};
 use crate::store::service::work_rows::parks;
 
 /// How much a change has to do with a message's next run. That decides which hazards it has.
@@ -300,14 +301,22 @@ async fn check_evidence<V: Verb>(
     tx: &mut ReadTx<'_>,
     verb: &V,
     planned: &mut [PlannedItem<V::Facts>],
-    checks_losses: bool,
+    is_guarded: bool,
 ) -> Result<()> {
-    let unread: Vec<MessageSource<'_>> = planned
-        .iter()
-        .filter_map(|item| verb.makes_runnable(item))
-        .filter(|message| message.evidence.is_none())
-        .map(|message| message.source)
-        .collect();
+    let unread = list_without_evidence(verb, planned);
+    let in_sagas = identify_saga_messages(verb, planned);
+    // An export's lines are too large to share a round trip.
+    let is_exported = |it: &MessageSource<'_>| matches!(it, MessageSource::Exported { .. });
+    if is_guarded && !in_sagas.is_empty() && !unread.iter().any(is_exported) {
+        let mut queries = evidence_queries(&unread);
+        queries.extend(closed_sagas::first_queries(tx, &in_sagas));
+        let mut targets = planned.iter().filter_map(|item| item.target.as_ref());
+        if !unread.is_empty() && targets.any(|it| it.source_table.is(WorkTable::Outbox)) {
+            queries.push(rejections::query(tx));
+        }
+        tx.prefetch("check whether the messages may run again", queries)
+            .await;
+    }
     let fetched = fetch_evidence(tx, &unread).await?;
 
     for item in planned {
@@ -335,7 +344,7 @@ async fn check_evidence<V: Verb>(
             };
             let loss = evidence
                 .likely_loss
-                .filter(|loss| checks_losses && message.release.risks(*loss));
+                .filter(|loss| is_guarded && message.release.risks(*loss));
             let is_accepted = loss.is_some_and(|it| verb.overrides().contains(&it.flag()));
             let loss = loss.map(|loss| {
                 if is_accepted {
@@ -360,6 +369,15 @@ async fn check_evidence<V: Verb>(
         }
     }
     Ok(())
+}
+
+fn list_without_evidence<'i, V: Verb>(
+    verb: &V,
+    planned: &'i [PlannedItem<V::Facts>],
+) -> Vec<MessageSource<'i>> {
+    let messages = planned.iter().filter_map(|item| verb.makes_runnable(item));
+    let unread = messages.filter(|message| message.evidence.is_none());
+    unread.map(|message| message.source).collect()
 }
 
 /// Whether the dead letter's own state rules out the change, which explains a refusal best.
@@ -391,10 +409,7 @@ async fn check_sagas<V: Verb>(
     planned: &mut [PlannedItem<V::Facts>],
     guard: &ConfiguredGuards,
 ) -> Result<()> {
-    let messages: Vec<MessageIdentity<'_>> = planned
-        .iter()
-        .filter_map(|item| identify_saga_message(verb, item))
-        .collect();
+    let messages = identify_saga_messages(verb, planned);
     if messages.is_empty() {
         return Ok(());
     }
@@ -452,15 +467,18 @@ async fn warn_about_waiting_sagas<F>(
     Ok(())
 }
 
-fn identify_saga_message<'i, V: Verb>(
+fn identify_saga_messages<'i, V: Verb>(
     verb: &V,
-    item: &'i PlannedItem<V::Facts>,
-) -> Option<MessageIdentity<'i>> {
-    let message = verb.makes_runnable(item)?;
-    if matches!(message.release, Release::Hastened | Release::Parked) {
-        return None;
-    }
-    identify_message(item, message.source)
+    planned: &'i [PlannedItem<V::Facts>],
+) -> Vec<MessageIdentity<'i>> {
+    let identify = |item| {
+        let message = verb.makes_runnable(item)?;
+        if matches!(message.release, Release::Hastened | Release::Parked) {
+            return None;
+        }
+        identify_message(item, message.source)
+    };
+    planned.iter().filter_map(identify).collect()
 }
 
 /// Projections are exempt, because they only reflect past events and must catch up.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
-use super::{Release, RunnableMessage};
+use super::{Release, RunnableMessage, list_without_evidence};
 use crate::changes::Verb;
 use crate::changes::verbs::guards::handover::{self, Handover, SecondRuns};
 use crate::changes::verbs::replay::{StreamOrder, waves};
@@ -25,6 +25,7 @@ use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::{self, ResolvedLetter, replay_order, replay_owners};
+use crate::store::service::messages::rerun::evidence_queries;
 
 /// How a change lets a message run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -129,6 +130,7 @@ pub(super) async fn check<V: Verb>(
     if !ids.is_empty() {
         let mut queries = dead_letters::history_queries(tx, &ids);
         queries.extend(dead_letters::state_queries(&ids));
+        queries.extend(evidence_queries(&list_without_evidence(verb, planned)));
         tx.prefetch("read the dead letters", queries).await;
     }
 

@@ -46,7 +46,10 @@ impl StreamOrder {
     ) -> Result<Self> {
         let ids: BTreeSet<&Uuid> = dead_letter_ids.iter().collect();
         let requested = select_dead_letters(lookup, |id| ids.contains(id));
-        let mut queries = vec![replay_facts::details_query(tx, lookup, dead_letter_ids)];
+        let mut queries = vec![
+            replay_facts::details_query(tx, lookup, dead_letter_ids),
+            instances::list_query(tx),
+        ];
         queries.extend(replay_order::stream_letters_query(
             &requested,
             &lookup.awaiting_resend,

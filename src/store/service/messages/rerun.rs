@@ -69,12 +69,15 @@ pub async fn fetch_for_dead_letters(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Resu
     if ids.is_empty() {
         return Ok(EvidenceById::new());
     }
-    read_evidence(tx, dead_letters_query(&ids)).await
+    read_evidence(tx, statement(OF_DEAD_LETTERS).param("ids", ids)).await
 }
 
-/// The query behind [`fetch_for_dead_letters`], for prefetching.
-pub fn dead_letters_query(ids: &[Uuid]) -> Statement {
-    statement(OF_DEAD_LETTERS).param("ids", ids)
+/// The queries behind [`fetch_evidence`], for prefetching.
+pub fn evidence_queries(messages: &[MessageSource<'_>]) -> Vec<Statement> {
+    bind_sources(
+        messages,
+        [OF_DEAD_LETTERS, OF_WORK_ROWS, OF_EVENTS, OF_EXPORTED],
+    )
 }
 
 pub async fn fetch_evidence(
@@ -82,8 +85,7 @@ pub async fn fetch_evidence(
     messages: &[MessageSource<'_>],
 ) -> Result<EvidenceById> {
     let mut evidence = EvidenceById::new();
-    let queries = [OF_DEAD_LETTERS, OF_WORK_ROWS, OF_EVENTS, OF_EXPORTED];
-    for query in bind_sources(messages, queries) {
+    for query in evidence_queries(messages) {
         evidence.extend(read_evidence(tx, query).await?);
     }
     Ok(evidence)
