@@ -195,6 +195,15 @@ pub fn suggest_decisions(need: &SagaNeed) -> Vec<NextStep> {
     }
 }
 
+/// A tick only looks at the saga as it is then, so its order doesn't matter.
+pub fn suggest_tick_replay(need: &SagaNeed) -> Option<NextStep> {
+    let replay = command!(
+        "replay {} {ALLOW_UNKNOWN_ORDER} --follow",
+        need.dead_tick()?
+    );
+    Some(NextStep::new(&replay, "replay the tick"))
+}
+
 /// Suggests the next step for a need. `policy` is the one by which `reconcile` would repair the
 /// saga.
 pub fn suggest_step(
@@ -203,10 +212,8 @@ pub fn suggest_step(
     need: &SagaNeed,
     policy: Option<RepairPolicy>,
 ) -> Option<NextStep> {
-    // A tick only looks at the saga as it is then, so its order doesn't matter.
-    if let Some(tick) = need.message_id().filter(|_| need.is_for_dead_tick()) {
-        let replay = command!("replay {tick} {ALLOW_UNKNOWN_ORDER} --follow");
-        return Some(NextStep::new(&replay, "replay the tick, which may be late"));
+    if let Some(replay) = suggest_tick_replay(need) {
+        return Some(replay);
     }
     if let Some((command, purpose)) = command_for_message(need) {
         return Some(NextStep::new(&command, purpose));

@@ -94,6 +94,7 @@ const OTHERS: &[&str] = &[
     "follow",
     "let-service-recover",
     "plan-only",
+    "redeliver",
     "reserve",
     "ticket",
     "working",

@@ -262,6 +262,11 @@ impl SagaNeed {
         })
     }
 
+    /// The dead letter of the watchdog's tick, if that is what the saga needs.
+    pub fn dead_tick(&self) -> Option<Uuid> {
+        self.message_id().filter(|_| self.is_for_dead_tick())
+    }
+
     pub fn is_for_presumed_rejection(&self) -> bool {
         let message = self.message.as_ref();
         message.is_some_and(SagaMessage::is_presumed_rejected)

@@ -425,6 +425,7 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
         "fleet-commands",
         "message-journey",
         "profile",
+        "rebuild-outcomes",
     ];
     let all: BTreeSet<&str> = all_report_kinds()
         .iter()

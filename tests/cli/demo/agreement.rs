@@ -333,5 +333,6 @@ fn the_screens_respect_what_was_decided_before() {
     assert!(overview.contains("● 2 compensations failed"), "{overview}");
 
     let library_saga = on_terminal("saga show 1702ddf6");
-    assert_eq!(library_saga.next_steps()[0], "dlq show 456473fd");
+    let replay = "replay 456473fd --allow-unknown-order --follow";
+    assert_eq!(library_saga.next_steps(), [replay]);
 }

@@ -51,7 +51,10 @@ fn the_answer_stays_in_view_and_the_advice_is_the_same_everywhere() {
     );
 
     let blocked = on_terminal(&demo, "stream blocked 5f8c9d1b");
-    assert_eq!(blocked.next_steps()[0], "audit show 183af034");
+    assert_eq!(
+        blocked.next_steps()[..2],
+        ["promote 9763fc6e", "audit show 183af034"]
+    );
 
     let narrow = on_terminal(&demo, "dlq groups").stdout;
     let wide = on_terminal(&demo, "dlq groups --wide").stdout;

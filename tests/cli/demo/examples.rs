@@ -46,7 +46,9 @@ fn every_search_and_filter_matches_something() {
         );
         let found = command(&args).args(["-o", "ndjson"]).run();
 
-        assert!(!found.expect_status(0).stdout.is_empty(), "{args:?}");
+        let is_gate = args.iter().any(|arg| arg.starts_with("--fail-if-"));
+        let found = found.expect_status(if is_gate { 12 } else { 0 });
+        assert!(!found.stdout.is_empty(), "{args:?}");
     }
 
     for mut args in examples_of(&CHANGES) {

@@ -69,9 +69,10 @@ impl SagaShowArgs {
             _ => SagaAdvice::default(),
         };
         context.console.suggest(advice.steps);
-        context
-            .console
-            .suggest(problems(&rows).filter_map(investigation));
+        // The advice has already decided what to do about a tick.
+        let tick = advice.need.and_then(|need| need.dead_tick());
+        let others = problems(&rows).filter(|it| tick.is_none() || it.dead_letter_id != tick);
+        context.console.suggest(others.filter_map(investigation));
         context.console.suggest(advice.last_resort);
         sources::warn_unknown_ids(context, &matches.unknown_ids);
 

@@ -286,6 +286,8 @@ fn suggest_for_page(
                 &command!("saga probe {id}"),
                 "see whether a refund is still owed",
             )
+        } else if let Some(replay) = row.need.as_ref().and_then(needs::suggest_tick_replay) {
+            replay
         } else {
             NextStep::new(&command!("saga show {id}"), "see what to do")
         }
