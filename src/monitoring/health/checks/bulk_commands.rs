@@ -31,7 +31,14 @@ pub(in crate::monitoring::health) const CHECK: HealthCheck = HealthCheck {
             "Bulk commands and rebuilds that haven't finished within a day.",
         ),
     ],
-    prefetch: |_, _| Vec::new(),
+    prefetch: |tx, options| {
+        let is_quick = options.is_human_readable && !options.requested_by_name;
+        if is_quick && bulk_runs::are_supported(tx) && bulk_runs::are_readable(tx) {
+            bulk_runs::quick_queries()
+        } else {
+            Vec::new()
+        }
+    },
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 

@@ -5,8 +5,9 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::error::Result;
+use crate::store::postgres::prefetch::OPTIONAL_QUERY_TIMEOUT;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::streams::rebuilds;
 
 queries! {
@@ -52,4 +53,13 @@ pub async fn list_troubled(tx: &mut ReadTx<'_>) -> Result<Vec<TroubledRun>> {
 /// Like [`list_troubled`], but returns `None` if that takes too long.
 pub async fn list_troubled_if_quick(tx: &mut ReadTx<'_>) -> Result<Option<Vec<TroubledRun>>> {
     tx.fetch_if_quick(ERROR_CONTEXT, statement(TROUBLED)).await
+}
+
+/// The queries of [`list_troubled_if_quick`]. Prefetch them last, because they limit later
+/// statements to half a second.
+pub fn quick_queries() -> Vec<Statement> {
+    vec![
+        Statement::set_timeout(OPTIONAL_QUERY_TIMEOUT),
+        statement(TROUBLED),
+    ]
 }
