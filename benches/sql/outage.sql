@@ -75,6 +75,10 @@ $$, name)
 FROM unnest('{wh_outbox,wh_inbox_state,wh_perspective_events}'::text[]) AS name
 WHERE :'is_drained' \gexec
 
+-- The tests count reads, and when a scan stops reading the index entries of those deleted rows depends on timing.
+\if :is_empty
+VACUUM (INDEX_CLEANUP ON) wh_outbox;
+\endif
 UPDATE pg_class SET reltuples = 0
 WHERE :'is_empty' AND oid IN (
     SELECT unnest(ARRAY[indrelid, indexrelid]) FROM pg_index

@@ -48,6 +48,12 @@ fn release_findings(db: &TestDatabase) -> String {
 
 #[suite::test(era(V0_4521))]
 async fn doctor_names_the_version_that_was_recorded_last(db: TestDatabase) {
+    // What a passed trial lists depends on the schema's functions, and not on the version.
+    let findings = || {
+        let findings = release_findings(&db);
+        let lines = findings.lines().filter(|it| !it.starts_with("trial | ok"));
+        Vec::from_iter(lines).join("\n")
+    };
     let mut screens = Screens::new();
     record_version(&db, "0.4457.0").await;
 
@@ -56,11 +62,11 @@ async fn doctor_names_the_version_that_was_recorded_last(db: TestDatabase) {
     db.insert(instance).await;
     db.execute("UPDATE wh_service_instances SET started_at = now()")
         .await;
-    screens.add_text("an instance of 0.4521.0", release_findings(&db));
+    screens.add_text("an instance of 0.4521.0", findings());
 
     for version in ["0.4600.0-alpha.3", "0.2626.0", "?", "0.9500.0", "0.4457.0"] {
         record_version(&db, version).await;
-        screens.add_text(version, release_findings(&db));
+        screens.add_text(version, findings());
     }
 }
 

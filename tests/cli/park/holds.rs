@@ -11,6 +11,7 @@ use crate::support::era::Era;
 use crate::support::housekeeping::advance_clock;
 use crate::support::living_service::LivingService;
 use crate::support::message::{Message, MessageKind, descending_id};
+use crate::support::real_schema;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::upgrade::upgrade_sql;
@@ -349,6 +350,10 @@ async fn a_park_that_a_late_failure_has_replaced_needs_attention(db: TestDatabas
 
 #[suite::test(era(V0_4521))]
 async fn a_park_that_an_upgrade_has_weakened_is_reported_and_repaired(db: TestDatabase) {
+    // The upgrade is written for our own schemas.
+    if real_schema::skip_stand_alone_test() {
+        return;
+    }
     let mut screens = Screens::new();
     let (stream, weakened) = insert_stream(&db, Outbox, untried, 2).await;
     let (_, surviving) = insert_stream(&db, Outbox, untried, 2).await;

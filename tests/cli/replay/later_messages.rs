@@ -197,6 +197,7 @@ async fn a_cursor_past_the_event_rewinds(db: TestDatabase) {
     let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(first)).await;
+    db.insert(Row::stored_event(stream, 2).id(second)).await;
     db.insert(Row::cursor(stream, Some(second))).await;
 
     let letter = db
@@ -213,6 +214,7 @@ async fn a_cursor_past_the_event_rewinds(db: TestDatabase) {
 async fn a_cursor_before_the_event_needs_no_flag(db: TestDatabase) {
     let [first, second] = ascending_ids();
     let stream = Uuid::now_v7();
+    db.insert(Row::stored_event(stream, 1).id(first)).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
     db.insert(Row::cursor(stream, Some(first))).await;
 

@@ -311,7 +311,7 @@ fn assert_explanations_agree(db: &TestDatabase, rows: &[Value], subjects: &[(Uui
 
             let found = row.map(|row| {
                 let text = |key: &str| row[key].as_str().unwrap().to_owned();
-                (text("message_id"), text("cause"))
+                (text("message_id"), text("why"))
             });
             assert_eq!(
                 found,
@@ -396,13 +396,17 @@ fn assert_totals_agree(db: &TestDatabase, list: &Value) {
     assert_eq!(record["blocked_streams"], json!(blocked));
     assert_eq!(record["stalled_streams"], json!(stalled));
 
-    let worst: Vec<Value> = rows.iter().take(5).map(overview_fields).collect();
+    let worst: Vec<Value> = rows
+        .iter()
+        .take(5)
+        .map(|row| overview_fields(row, "why"))
+        .collect();
     assert_eq!(
         record["worst_streams"]
             .as_array()
             .unwrap()
             .iter()
-            .map(overview_fields)
+            .map(|row| overview_fields(row, "cause"))
             .collect::<Vec<_>>(),
         worst
     );
@@ -426,7 +430,7 @@ fn assert_park_previews_agree(db: &TestDatabase, rows: &[Value]) {
             .sum();
 
         // Finished rows and rows scheduled with their group cannot be parked.
-        if row["cause"] != "finished-but-scheduled" && row["cause"] != "coalescing" {
+        if row["why"] != "finished-but-scheduled" && row["why"] != "coalescing" {
             assert_eq!(
                 reported,
                 row["followers"].as_u64().unwrap(),
@@ -446,14 +450,14 @@ fn count_followers(warning: &str) -> Option<u64> {
     count_and_rest.split_once(" message")?.0.parse().ok()
 }
 
-/// The fields that the overview shows of a listed stream.
-fn overview_fields(row: &Value) -> Value {
+/// The fields that the overview shows of a listed stream. `why` names the reason for its wait.
+fn overview_fields(row: &Value, why: &str) -> Value {
     json!(
         [
             "stream_id",
             "table",
             "message_id",
-            "cause",
+            why,
             "stalled",
             "since",
             "followers"
