@@ -240,7 +240,15 @@ async fn assert_outage_is_survived(db: &TestDatabase, minutes: i64) -> Vec<Value
     assert!(posted.len() <= 6, "{:#?}", week.titles());
     assert_eq!(posted[0], "problem warning");
     assert_eq!(posted.last().unwrap(), "resolved ok");
-    assert!(!json!(week.posts).to_string().contains("unpark"));
+
+    // The text says how to end the pause, but the command that people paste must only look.
+    let problems = week
+        .posts
+        .iter()
+        .flat_map(|post| post["problems"].as_array().unwrap());
+    let commands = Vec::from_iter(problems.filter_map(|problem| problem["command"].as_str()));
+    assert!(!commands.is_empty());
+    assert!(!commands.concat().contains("unpark"), "{commands:?}");
     week.posts
 }
 
