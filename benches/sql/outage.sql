@@ -79,7 +79,8 @@ WHERE :'is_drained' \gexec
 \if :is_empty
 VACUUM (INDEX_CLEANUP ON) wh_outbox;
 \endif
-UPDATE pg_class SET reltuples = 0
+-- So does how many pages that VACUUM can mark as visible, which decides whether the planner prefers a covering index.
+UPDATE pg_class SET reltuples = 0, relallvisible = relpages
 WHERE :'is_empty' AND oid IN (
     SELECT unnest(ARRAY[indrelid, indexrelid]) FROM pg_index
     WHERE indrelid = ANY ('{wh_outbox,wh_inbox,wh_inbox_state,wh_perspective_events}'::regclass[])

@@ -116,13 +116,19 @@ async fn a_change_reads_only_its_streams_of_an_inbox_that_looks_empty(db: TestDa
 }
 
 #[suite::test(quick, era(V0_4521))]
-async fn a_replay_reads_only_its_streams_of_an_outbox_that_looks_empty(db: TestDatabase) {
+async fn a_replay_reads_only_its_streams_of_queues_that_look_empty(db: TestDatabase) {
     outage::fill(&db, "empty");
     let failed = select_failed(&db, "outbox");
     run(&db, &format!("promote {failed} --reason r --yes")).expect_status(0);
 
     let (id, _) = failed.split_once(' ').unwrap();
-    assert_scans_no_queue(&db, "wh_outbox", &format!("replay {id} --dry-run")).await;
+    let line = format!("replay {id} --dry-run");
+    assert_scans_no_queue(&db, "wh_outbox", &line).await;
+    assert_scans_no_queue(&db, "wh_inbox_state", &line).await;
+
+    let promotion = run(&db, "audit list --action promote -o ids").stdout;
+    let line = format!("undo {} --reason r --yes", promotion.trim());
+    assert_scans_no_queue(&db, "wh_inbox_state", &line).await;
 }
 
 #[suite::test(full, era(V0_4521))]

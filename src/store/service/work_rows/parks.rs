@@ -295,6 +295,7 @@ pub fn parked_streams_query(tx: &ReadTx<'_>, streams: &[Uuid]) -> Statement {
     statement(IN_STREAMS)
         .param("streams", streams)
         .param("service", tx.service())
+        .in_index_order()
 }
 
 const ERROR_CONTEXT: &str = "look up who parked the rows";

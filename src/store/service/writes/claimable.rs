@@ -21,7 +21,8 @@ queries! {
     AMONG_STREAMS = ["
         SELECT DISTINCT w.stream_id AS id FROM work AS w
         WHERE w.name = $table AND w.stream_id = ANY ($ids) AND w.processed_at IS NULL
-          AND could_be_claimed(w)"];
+          AND could_be_claimed(w)
+        ORDER BY w.stream_id"];
 }
 
 /// The cause of the error that stops a trial. The transaction is still usable.
@@ -73,7 +74,8 @@ async fn is_trial_of_claimable(
     }
     let find = statement(query)
         .param("table", table.name())
-        .param("ids", ids);
+        .param("ids", ids)
+        .in_index_order();
     let claimable: Vec<Uuid> = tx.fetch_ids("look for waiting rows", find).await?;
     Ok(!claimable.is_empty())
 }
