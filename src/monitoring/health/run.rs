@@ -118,10 +118,7 @@ impl CheckRound {
     /// Sends all queries that do not depend on another's result in one round trip.
     async fn prefetch(&self, tx: &mut ReadTx<'_>) {
         let mut queries = vec![checks::acknowledgements_query(tx)];
-        let mut checks = Vec::from_iter(&self.remaining);
-        // Its time limit would apply to the queries after it.
-        checks.sort_by_key(|check| check.name == CheckName::BulkCommands);
-        for check in checks {
+        for check in &self.remaining {
             queries.extend((check.prefetch)(tx, &self.cache.options));
         }
         tx.prefetch("run the checks", queries).await;

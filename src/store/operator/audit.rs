@@ -441,20 +441,15 @@ fn tail_mismatch_query(count: i32) -> Statement {
         .param("count_from_end", count)
 }
 
-/// The queries of [`fetch_tail`] and [`find_mismatch_in_tail`]. Prefetch them last, because they
-/// limit later statements to half a second.
+/// The queries of [`fetch_tail`] and [`find_mismatch_in_tail`], for prefetching.
 pub fn chain_end_queries(tx: &ReadTx<'_>, count: i32) -> Vec<Statement> {
     if !tx.capabilities().has_audit_log() {
         return Vec::new();
     }
 
     let [head, records] = head_and_tail_queries(count);
-    vec![
-        head,
-        records,
-        Statement::set_timeout(OPTIONAL_QUERY_TIMEOUT),
-        tail_mismatch_query(count),
-    ]
+    let mismatch = tail_mismatch_query(count).prefetched_within(OPTIONAL_QUERY_TIMEOUT);
+    vec![head, records, mismatch]
 }
 
 /// Finds the oldest operation without an audit record.

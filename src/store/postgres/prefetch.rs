@@ -37,7 +37,7 @@ impl ReadTx<'_> {
         let mut seen: BTreeSet<TextKey> = self.prefetched.0.keys().cloned().collect();
         let mut to_send = Vec::new();
         let mut keys = Vec::new();
-        for statement in statements {
+        for statement in with_timeouts(statements) {
             if let Some(key) = statement.text_key()
                 && (statement.changes_setting() || seen.insert(key.clone()))
             {
@@ -227,4 +227,17 @@ impl ReadTx<'_> {
             savepoint_command = "ROLLBACK TO SAVEPOINT within";
         }
     }
+}
+
+/// Sets the timeouts that the statements ask for. A timeout applies to all later statements, so
+/// those without one come first.
+fn with_timeouts(mut statements: Vec<Statement>) -> Vec<Statement> {
+    statements.sort_by_key(|statement| statement.prefetch_timeout);
+
+    let mut sequence = Vec::new();
+    for run in statements.chunk_by(|a, b| a.prefetch_timeout == b.prefetch_timeout) {
+        sequence.extend(run[0].prefetch_timeout.map(Statement::set_timeout));
+        sequence.extend_from_slice(run);
+    }
+    sequence
 }

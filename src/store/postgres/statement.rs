@@ -49,6 +49,8 @@ pub struct Statement {
     pub(super) is_large: bool,
     /// The timeout that it sets for later statements, if it sets one.
     pub(super) new_timeout: Option<Duration>,
+    /// See [`prefetched_within`](Self::prefetched_within).
+    pub(super) prefetch_timeout: Option<Duration>,
     /// Overrides the error context of the batch that the statement is sent in.
     pub(super) error_context: Option<&'static str>,
 }
@@ -75,6 +77,7 @@ pub(in crate::store) fn statement(query: Query) -> Statement {
         avoids_sorting: false,
         is_large: false,
         new_timeout: None,
+        prefetch_timeout: None,
         error_context: None,
     }
 }
@@ -167,6 +170,14 @@ impl Statement {
     pub(in crate::store) fn in_index_order(self) -> Self {
         Self {
             avoids_sorting: true,
+            ..self
+        }
+    }
+
+    /// Gives the statement a timeout that the statements prefetched with it don't share.
+    pub(in crate::store) fn prefetched_within(self, timeout: Duration) -> Self {
+        Self {
+            prefetch_timeout: Some(timeout),
             ..self
         }
     }

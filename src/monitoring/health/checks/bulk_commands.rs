@@ -34,7 +34,7 @@ pub(in crate::monitoring::health) const CHECK: HealthCheck = HealthCheck {
     prefetch: |tx, options| {
         let is_quick = options.is_human_readable && !options.requested_by_name;
         if is_quick && bulk_runs::are_supported(tx) && bulk_runs::are_readable(tx) {
-            bulk_runs::quick_queries()
+            vec![bulk_runs::quick_query()]
         } else {
             Vec::new()
         }

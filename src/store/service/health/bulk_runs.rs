@@ -55,11 +55,7 @@ pub async fn list_troubled_if_quick(tx: &mut ReadTx<'_>) -> Result<Option<Vec<Tr
     tx.fetch_if_quick(ERROR_CONTEXT, statement(TROUBLED)).await
 }
 
-/// The queries of [`list_troubled_if_quick`]. Prefetch them last, because they limit later
-/// statements to half a second.
-pub fn quick_queries() -> Vec<Statement> {
-    vec![
-        Statement::set_timeout(OPTIONAL_QUERY_TIMEOUT),
-        statement(TROUBLED),
-    ]
+/// The query of [`list_troubled_if_quick`], for prefetching.
+pub fn quick_query() -> Statement {
+    statement(TROUBLED).prefetched_within(OPTIONAL_QUERY_TIMEOUT)
 }

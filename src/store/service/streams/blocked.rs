@@ -268,28 +268,23 @@ pub async fn find_blocked(
     Ok(result)
 }
 
-/// The queries behind [`run_searches`], for prefetching. The quick ones come first, because the
-/// timeout applies to everything after it.
+/// The queries behind [`run_searches`], for prefetching.
 fn search_queries(
     searches: &[TableSearch<'_>],
     large: &LargeTables,
     filter: &BlockedFilter,
 ) -> Vec<Statement> {
-    let (thorough, quick): (Vec<_>, Vec<_>) = searches
-        .iter()
-        .partition(|search| search.is_thorough(large));
-
-    let mut queries = Vec::new();
-    queries.extend(quick.iter().map(|search| search.query(SearchMode::Indexed)));
-    queries.push(Statement::set_timeout(
-        filter.scan_limit.unwrap_or(OPTIONAL_QUERY_TIMEOUT),
-    ));
-    queries.extend(
-        thorough
-            .iter()
-            .map(|search| search.query(SearchMode::Thorough)),
-    );
-    queries
+    let scan_limit = filter.scan_limit.unwrap_or(OPTIONAL_QUERY_TIMEOUT);
+    let query = |search: &TableSearch<'_>| {
+        if search.is_thorough(large) {
+            search
+                .query(SearchMode::Thorough)
+                .prefetched_within(scan_limit)
+        } else {
+            search.query(SearchMode::Indexed)
+        }
+    };
+    searches.iter().map(query).collect()
 }
 
 /// Returns the totals, still without lanes, and the position of each lane that was found.
