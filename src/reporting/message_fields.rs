@@ -45,7 +45,8 @@ impl PageContents {
             return Ok(Self(BTreeMap::new()));
         }
 
-        let (dead_letters, work_rows) = (Vec::from_iter(dead_letters), Vec::from_iter(work_rows));
+        let dead_letters = Vec::from_iter(dead_letters);
+        let work_rows = Vec::from_iter(work_rows);
         let found = contents::fetch_by_id(tx, &dead_letters, &work_rows).await?;
         Ok(Self(found))
     }

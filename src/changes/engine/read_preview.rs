@@ -86,8 +86,9 @@ impl<'a> ChangeRun<'a> {
         let terms = BatchTerms::new(&overrides, Some(&self.guards));
         let state = PreviewState::default();
         let preview = async |tx: &mut ReadTx<'_>| {
-            let (heads, table) = (&tails.heads, tails.table);
-            self.verb.preview(tx, heads, table, terms, &state).await
+            self.verb
+                .preview(tx, &tails.heads, tails.table, terms, &state)
+                .await
         };
         let heads = context.store.read(preview).await?.items;
 

@@ -71,8 +71,10 @@ impl Verb for RebuildVerb {
 
         let plan = |history| plan_stream(history, unchecked.clone(), has_instance);
         let mut items = Vec::from_iter(histories.into_iter().map(plan));
-        for item in items.iter_mut().filter(|_| self.is_repetition) {
-            item.warnings.clear();
+        if self.is_repetition {
+            for item in &mut items {
+                item.warnings.clear();
+            }
         }
         Ok(items)
     }

@@ -160,7 +160,8 @@ async fn find_decisions(
 ) -> Option<Vec<NextStep>> {
     let mut rows = message.trace.work_rows.iter();
     let row = rows.find(|row| row.at_most_once_schedule.is_some())?;
-    let (rules, reader) = (MessageFilter::default(), context.reader());
+    let rules = MessageFilter::default();
+    let reader = context.reader();
     let read = async |tx: &mut ReadTx<'_>| fetch_lane_of(tx, row, &rules, &reader).await;
     let lane = context
         .store

@@ -150,7 +150,8 @@ impl StreamRebuildArgs {
                 expect: Some(ids.len() as u64),
                 ..self.change.clone()
             };
-            let (items, bulk) = (SelectedItems::from_ids(ids), BulkArgs::default());
+            let items = SelectedItems::from_ids(ids);
+            let bulk = BulkArgs::default();
             let repetition = changes::run(context, verb, &items, &flags, &bulk).await?;
             let Some(id) = repetition.operation_id else {
                 break;

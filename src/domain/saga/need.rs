@@ -255,16 +255,14 @@ impl SagaNeed {
         })
     }
 
-    /// Whether one of the library's sagas waits for its watchdog's tick, which is a dead letter.
-    pub fn is_for_dead_tick(&self) -> bool {
-        self.message.as_ref().is_some_and(|message| {
-            message.dead_letter_id.is_some() && message.name.contains(TICK_TYPE_SUFFIX)
-        })
-    }
-
-    /// The dead letter of the watchdog's tick, if that is what the saga needs.
+    /// The dead letter of the watchdog's tick, if one of the library's sagas waits for that.
     pub fn dead_tick(&self) -> Option<Uuid> {
-        self.message_id().filter(|_| self.is_for_dead_tick())
+        let message = self.message.as_ref()?;
+        if message.name.contains(TICK_TYPE_SUFFIX) {
+            message.dead_letter_id
+        } else {
+            None
+        }
     }
 
     pub fn is_for_presumed_rejection(&self) -> bool {

@@ -297,9 +297,8 @@ async fn print_screen<L: PagedList>(
     let report = context.console.take_withheld_report();
     let printed = printed?;
 
-    if let Some(headline) = list
-        .headline_when_empty()
-        .filter(|_| printed.page.count == 0)
+    if printed.page.count == 0
+        && let Some(headline) = list.headline_when_empty()
     {
         context.console.show(&Screen::with_headline(headline))?;
     } else if let Some(report) = report {

@@ -32,11 +32,18 @@ fn outcome_cell(message: &AffectedMessage) -> Cell {
     }
 }
 
-fn detail_cell(message: &AffectedMessage) -> Cell {
+fn new_error(message: &AffectedMessage) -> Option<&str> {
     if message.has_failed_again() {
-        error_cell(message.detail())
+        message.detail()
     } else {
-        message.detail().into()
+        None
+    }
+}
+
+fn detail_cell(message: &AffectedMessage) -> Cell {
+    match new_error(message) {
+        Some(error) => error_cell(Some(error)),
+        None => message.detail().into(),
     }
 }
 
@@ -70,7 +77,7 @@ pub static KIND: ReportKind<InService<AffectedMessage>> = ReportKind {
         /// the new error, or else what explains the outcome
         detail: detail_cell(row),
         TYPE: type_cell(row.recorded.message_type.as_deref()),
-        HEADLINE: headline_cell(row.detail().filter(|_| row.has_failed_again())),
+        HEADLINE: headline_cell(new_error(row)),
     }),
     id: "message_id",
     shape: ReportShape::Table(TABLE),

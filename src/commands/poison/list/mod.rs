@@ -177,9 +177,20 @@ pub struct PoisonRow {
     /// Whether it has no error, and its attempts are only leases that ran out during an outage.
     awaits_broker: bool,
     retry_end: RetryEnd,
-    pub dead_lettered_in: Option<Duration>,
+    /// Assumes that the limit of attempts is right.
+    dead_lettered_in: Option<Duration>,
     judged: RowJudgement,
     contents: MessageContents,
+}
+
+impl PoisonRow {
+    /// The time until the service dead-letters it, unless its attempts put their limit in doubt.
+    pub fn dies_in(&self) -> Option<Duration> {
+        if self.retry_end.limit.is_doubted_by(&self.work) {
+            return None;
+        }
+        self.dead_lettered_in
+    }
 }
 
 impl PoisonListing {
@@ -511,7 +522,7 @@ pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
         /// minimum time until the service dead-letters it and later messages run without it; null
         /// if it is parked, leased or coalescing, was never attempted, will never be claimed, or
         /// has no known limit
-        dies_in: row.dead_lettered_in.filter(|_| !row.retry_end.limit.is_doubted_by(&row.work)),
+        dies_in: row.dies_in(),
         /// the error signature
         signature: signature_cell(row.work.error.as_deref()),
         /// the latest error, truncated to 4,000 characters

@@ -115,7 +115,7 @@ async fn failing_messages(
     Ok(to_list(candidates, |candidate| {
         let status = candidate.status_cell();
         Some(Item::Message(QueuedMessage {
-            dead_lettered_in: candidate.dead_lettered_in,
+            dead_lettered_in: candidate.dies_in(),
             fails_silently: candidate.work.fails_silently(),
             is_spared: spared.contains(&candidate.work.message_id),
             ..QueuedMessage::new(candidate.work, status)

@@ -177,8 +177,8 @@ async fn load_saga(
     if definition.is_library_saga() {
         items = Some(load_items(context, &mut saga, notes).await?);
         if is_stuck {
-            let has_dead_tick = advice.need.as_ref().is_some_and(SagaNeed::is_for_dead_tick);
-            next = Some(library::stuck_advice(&saga, has_dead_tick));
+            let dead_tick = advice.need.as_ref().and_then(SagaNeed::dead_tick);
+            next = Some(library::stuck_advice(&saga, dead_tick.is_some()));
         }
     }
 
