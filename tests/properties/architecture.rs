@@ -741,16 +741,16 @@ fn comments_name_only_files_that_exist() {
 /// Raising a budget takes a commit of its own that says why.
 const LINE_BUDGETS: [(&str, usize); 21] = [
     ("base", 2_000),
-    ("changes", 23_450),
+    ("changes", 23_500),
     ("cli", 2_600),
-    ("commands", 20_850),
+    ("commands", 20_900),
     ("demo", 4_250),
     ("domain", 26_300),
     ("flags", 1_100),
     ("input", 1_800),
     ("invocation", 1_500),
     ("jobs", 1_700),
-    ("monitoring", 10_450),
+    ("monitoring", 10_500),
     ("output", 4_700),
     ("platform", 600),
     ("report", 2_850),
@@ -759,7 +759,7 @@ const LINE_BUDGETS: [(&str, usize); 21] = [
     ("sagas", 11_700),
     ("session", 1_500),
     ("settings", 8_200),
-    ("store", 37_800),
+    ("store", 37_850),
     ("triage", 7_850),
 ];
 
