@@ -187,7 +187,20 @@ pub(super) fn find_failing_row(text: &str, at: usize) -> Option<Range<usize>> {
 /// Splits `text` into a prefix and the key at its end. The key may be in quotes or, as in
 /// PostgreSQL's messages, in parentheses.
 fn split_key(text: &str) -> (&str, &str) {
+    // These say nothing without the word before them, as in `last name` and `API key`.
+    const SECOND_WORDS: [&str; 4] = ["code", "key", "name", "number"];
+
     let text = text.trim_end_matches([' ', '"', '\'', '\\', ')', ']']);
+    let (before, word) = split_last_word(text);
+    match before.strip_suffix(' ') {
+        Some(before) if is_one_of(word, &SECOND_WORDS) => {
+            text.split_at(split_last_word(before).0.len())
+        }
+        _ => (before, word),
+    }
+}
+
+fn split_last_word(text: &str) -> (&str, &str) {
     let start = text
         .char_indices()
         .rev()

@@ -58,6 +58,10 @@ pub(super) fn is_explained(before: &str, key: &str, rest: &str) -> bool {
         return true;
     }
 
+    if key == "token" && others.is_empty() && is_oauth_error(first) {
+        return true;
+    }
+
     // A token is no person, so these capitals are those of a product, as in `Key Vault`.
     if key == "token" && begins_sentence(line) {
         let mut words = words.iter();
@@ -87,10 +91,11 @@ fn names_message(before: &str, key: &str) -> bool {
     is_introduced && key.starts_with(char::is_uppercase) && split_words(key).len() > 1
 }
 
-/// Whether the text has several words, of which the first is capitalized or an exception.
+/// Whether the text has several words, of which the first is capitalized, or a label such as an
+/// exception or an SQLSTATE.
 fn begins_sentence(text: &str) -> bool {
     let first = text.split_once(' ').map(|(first, _)| first);
-    first.is_some_and(|word| is_capitalized(word) || word.ends_with("Exception:"))
+    first.is_some_and(|word| is_capitalized(word) || word.ends_with(':'))
 }
 
 fn is_capitalized(word: &str) -> bool {
@@ -121,6 +126,12 @@ fn is_prose(word: &str, previous: &str) -> bool {
 fn is_status_code(word: &str) -> bool {
     word.parse::<u16>()
         .is_ok_and(|code| (400..600).contains(&code))
+}
+
+/// Recognizes codes such as `invalid_grant`.
+fn is_oauth_error(word: &str) -> bool {
+    let mut parts = word.split('_');
+    parts.next().is_some_and(is_opening_word) && parts.all(|part| is_prose(part, ""))
 }
 
 fn has_port(word: &str) -> bool {
