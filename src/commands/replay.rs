@@ -103,7 +103,16 @@ impl ReplayArgs {
         let bulk = self.selection.bulk.clone();
         let items = self.selection.resolve(context, &replay)?;
         replay.set_members(&items.members);
-        let mut conclusion = changes::run(context, &replay, &items, &self.change, &bulk).await?;
+        let result = changes::run(context, &replay, &items, &self.change, &bulk).await;
+        // `--expect` refuses the repetition of a replay that was killed during its waves.
+        if self.change.expect.is_some()
+            && result
+                .as_ref()
+                .is_err_and(|error| error.status() == ExitStatus::Conflict)
+        {
+            note_all_left(context).await;
+        }
+        let mut conclusion = result?;
         if replay.may_leave_letters_behind() {
             warn_about_left_behind(context, &conclusion).await;
         }

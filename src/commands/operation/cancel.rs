@@ -6,17 +6,20 @@ use uuid::Uuid;
 use super::show::{fetch_open_operation, fetch_operation, inherit_reason, require_open};
 use super::waves;
 use crate::base::ids::parse_uuid;
+use crate::base::text::counted;
 use crate::changes::engine::bulk;
+use crate::changes::verbs::replay::waves::find_waiting;
 use crate::changes::{OneStepChange, PromptPolicy, print_follow_up, report};
-use crate::domain::change::ItemTally;
+use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
+use crate::output::format::Screen;
 use crate::sagas::repair::hold;
 use crate::session::context::Context;
 use crate::store::OperationSpec;
-use crate::store::operator::bulk::require_no_effect;
+use crate::store::operator::bulk::{OperationProgress, require_no_effect};
 use crate::store::operator::runbooks;
 
 /// The number of times to retry after a lock timeout, while waiting for running chunks to commit.
@@ -59,7 +62,10 @@ impl OperationCancelArgs {
             operation = require_open(self.id, operation)?;
         }
         inherit_reason(context, &mut self.change, &operation);
-        let change = OneStepChange::for_operation(context, self.id, &operation, &self.change)?;
+        let mut change = OneStepChange::for_operation(context, self.id, &operation, &self.change)?;
+        if self.change.dry_run {
+            change = change.screen(draw_preview(context, self.id, &operation).await?);
+        }
 
         change
             .prompt(PromptPolicy::Never)
@@ -89,6 +95,27 @@ impl OperationCancelArgs {
             )
             .await
     }
+}
+
+async fn draw_preview(
+    context: &mut Context<'_>,
+    id: Uuid,
+    operation: &OperationProgress,
+) -> Result<Screen> {
+    let mut screen = Screen::with_headline(match operation.pending {
+        0 => "This would cancel the operation.".to_owned(),
+        count => {
+            let items = counted(count, "item", "items");
+            format!("This would cancel the operation, and leave {items} unchanged.")
+        }
+    });
+    if operation.action.is(ChangeAction::Replay) && !find_waiting(context, id).await?.is_empty() {
+        screen.line(
+            "The messages that wait for their waves would return to the dead letters, and newer \
+             ones could overtake them.",
+        );
+    }
+    Ok(screen)
 }
 
 /// Ends a run whose process is gone, together with the operations that its steps left unfinished.

@@ -17,9 +17,10 @@ use crate::changes::{
 use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::replay::late_types::LateTypes;
-use crate::domain::replay::waves::LOCK_GRACE;
+use crate::domain::replay::waves::{LOCK_GRACE, WaveDecision};
 use crate::error::Result;
 use crate::flags::reason::ChangeArgs;
+use crate::output::format::Screen;
 use crate::reporting::outcome_links::resume_step;
 use crate::session::context::Context;
 use crate::store::operator::bulk::{MemberSelection, OperationProgress};
@@ -113,7 +114,7 @@ pub async fn send_abandoned(
         context.console.note(&format!(
             "Taking over the waves of replay {id}, which has stopped."
         ));
-        let taken_back = take_over(context, &spec).await?.finish(context).await?;
+        let taken_back = take_over(context, &spec, WaveDecision::ResumesWaves).await?;
         match taken_back.letters.values().next() {
             Some(why) => {
                 let letters = counted(taken_back.letters.len(), "message", "messages");
@@ -151,14 +152,20 @@ async fn has_selected(
         .any(|it| ids.contains(&it.dead_letter_id) || ids.contains(&it.message_id)))
 }
 
-async fn take_over(context: &mut Context<'_>, replay: &OperationSpec) -> Result<Waves> {
+/// Looks after the remaining waves until they have been sent or returned.
+async fn take_over(
+    context: &mut Context<'_>,
+    replay: &OperationSpec,
+    decision: WaveDecision,
+) -> Result<TakenBack> {
     let mut waves = Waves::new(
         context,
         replay,
         LateTypes::from_recorded(&replay.parameters),
     );
     waves.take_over(context).await?;
-    Ok(waves)
+    waves.record(context, decision).await?;
+    waves.finish(context).await
 }
 
 /// Sends the remaining waves. There is no prompt, because they would go anyway.
@@ -170,10 +177,15 @@ pub(super) async fn resume(
 ) -> Result<Conclusion> {
     let change = OneStepChange::for_operation(context, id, operation, flags)?;
     let send = async |context: &mut Context<'_>, spec: &OperationSpec| {
-        let result = take_over(context, spec).await?.finish(context).await?;
+        let result = take_over(context, spec, WaveDecision::ResumesWaves).await?;
         report(context, id, operation.tally(), &result).await
     };
-    change.prompt(PromptPolicy::Never).run(context, send).await
+    let preview = Screen::with_headline("This would send the remaining waves of the replay.");
+    change
+        .screen(preview)
+        .prompt(PromptPolicy::Never)
+        .run(context, send)
+        .await
 }
 
 /// Returns the messages that still wait for their waves to the dead letters.
@@ -181,9 +193,7 @@ pub(super) async fn cancel(context: &mut Context<'_>, spec: &OperationSpec) -> R
     if spec.action != ChangeAction::Replay {
         return Ok(TakenBack::default());
     }
-    let mut waves = take_over(context, spec).await?;
-    waves.cancel(context).await?;
-    waves.finish(context).await
+    take_over(context, spec, WaveDecision::CancelsWaves).await
 }
 
 pub(super) async fn report(

@@ -35,7 +35,8 @@ pub(super) fn explain_cause(
         })],
         WaitCause::InWave(_) => vec![
             "a replay sends its stream in waves, and hasn't released it yet".to_owned(),
-            "if that replay has stopped, the rest are sent together within two minutes".to_owned(),
+            "if that replay has stopped, the service sends the rest slowly, wave by wave"
+                .to_owned(),
         ],
         WaitCause::SetAside(_) => vec![
             "whizbang set it aside to wait for an earlier message".to_owned(),

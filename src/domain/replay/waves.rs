@@ -9,6 +9,8 @@
 
 use std::time::Duration;
 
+use serde_json::Value;
+use strum::VariantArray;
 use uuid::Uuid;
 
 /// The flag that sends everything at once.
@@ -72,8 +74,31 @@ impl LineEntry {
         self.state == LineState::InWave
     }
 
-    fn can_wait(&self) -> bool {
+    pub fn can_wait(&self) -> bool {
         matches!(self.state, LineState::Due | LineState::InWave)
+    }
+}
+
+/// What someone has done to the waves of a replay. A finished operation can't change, so this is
+/// recorded as a step without items, whose selection has the variant's name as a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "snake_case")]
+pub enum WaveDecision {
+    CancelsWaves,
+    ResumesWaves,
+}
+
+impl WaveDecision {
+    pub fn from_selection(selection: &Value) -> Option<Self> {
+        let mut decisions = Self::VARIANTS.iter().copied();
+        decisions.find(|&decision| selection.get(<&str>::from(decision)).is_some())
+    }
+
+    pub fn describe(self) -> &'static str {
+        match self {
+            Self::CancelsWaves => "cancelled a replay's waves",
+            Self::ResumesWaves => "resumed a replay's waves",
+        }
     }
 }
 

@@ -14,6 +14,7 @@ use crate::changes::report::wording::ActionWording;
 use crate::domain::change::{ChangeAction, ItemTally};
 use crate::domain::operation::{Contributor, OperationState, OperationWait};
 use crate::domain::recorded::Recorded;
+use crate::domain::replay::waves::WaveDecision;
 use crate::output::format::{Layout, Text, Tone};
 use crate::store::operator::audit::AuditedOperation;
 use crate::store::operator::bulk::OperationProgress;
@@ -133,6 +134,11 @@ impl<'a> From<&'a OperationProgress> for OperationFacts<'a> {
 impl OperationFacts<'_> {
     /// A sentence such as `maria replayed 3 dead letters 2m ago.`
     pub fn headline(&self, layout: &Layout) -> String {
+        let when = format_when(self.ran_at, layout);
+        if let Some(decision) = self.wave_decision() {
+            return format!("{} {} {when}.", self.ran_by, decision.describe());
+        }
+
         let words = self.words();
         let matched = self.tally.matched();
         let items = words.count_if_known((matched > 0).then_some(matched));
@@ -158,7 +164,6 @@ impl OperationFacts<'_> {
             (done, _) if done == matched => format!("{} {items}", words.past()),
             (done, _) => format!("{} {done} of {items}", words.past()),
         };
-        let when = format_when(self.ran_at, layout);
         format!("{} {what} {when}.", list_in_prose(&self.actors()))
     }
 
@@ -196,6 +201,10 @@ impl OperationFacts<'_> {
     /// The change in a few words: `replayed 3 OrderPlaced`, or `replay 3 dead letters` if nothing
     /// was replayed. `message_type` is the type that all changed messages have, if that is known.
     pub fn label(&self, message_type: Option<&str>) -> String {
+        if let Some(decision) = self.wave_decision() {
+            return decision.describe().to_owned();
+        }
+
         let words = self.words();
         let (verb, count) = match self.tally.done {
             _ if self.is_view() => (words.label(), self.viewed_count()),
@@ -235,7 +244,8 @@ impl OperationFacts<'_> {
             OperationState::Cancelled => return Some(self.describe_cancellation()),
             OperationState::Refused => ("It was refused, so nothing was changed.".into(), None),
             OperationState::Failed => ("It failed.".into(), Some(Tone::Urgent)),
-            _ if self.tally.matched() == 0 && !self.is_view() => ("Nothing matched.".into(), None),
+            _ if self.is_view() || self.wave_decision().is_some() => return None,
+            _ if self.tally.matched() == 0 => ("Nothing matched.".into(), None),
             _ => return None,
         };
         Some(Text::from(sentence).toned(tone))
@@ -271,6 +281,10 @@ impl OperationFacts<'_> {
 
     pub fn is_view(&self) -> bool {
         self.action.is(ChangeAction::Look)
+    }
+
+    fn wave_decision(&self) -> Option<WaveDecision> {
+        WaveDecision::from_selection(self.selection)
     }
 
     fn viewed_count(&self) -> Option<u64> {

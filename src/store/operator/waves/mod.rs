@@ -10,6 +10,7 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::domain::change::ChangeAction;
 use crate::domain::operation::OperationState;
+use crate::domain::replay::waves::WaveDecision;
 use crate::error::Result;
 use crate::store::operator::operations;
 use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
@@ -42,7 +43,6 @@ queries! {
     WITH_WAVES_LEFT = [WAVES_LEFT, "SELECT w.stream_id, w.operation_id FROM waves_left AS w"];
     ABANDONED = [WAVES_LEFT, include_str!("abandoned.sql")];
 
-    // A finished operation can't change, so a step without items records that its waves are cancelled.
     IS_CANCELLED = ["
         SELECT o.operation_id AS id FROM whizbang_operator.operations AS o
         WHERE o.operation_id = $operation AND o.state = 'cancelled'
@@ -149,12 +149,20 @@ impl Store {
         })
     }
 
-    /// Records that the waves of a replay are to end, for whichever process sends them.
-    pub async fn cancel_waves(&mut self, replay: &OperationSpec) -> Result<()> {
+    /// Records a decision about the waves of a replay. Whichever process sends them notices a
+    /// cancellation.
+    pub async fn record_wave_decision(
+        &mut self,
+        replay: &OperationSpec,
+        decision: WaveDecision,
+    ) -> Result<()> {
         let mut step = OperationSpec {
             operation_id: Uuid::now_v7(),
-            action: ChangeAction::Undo,
-            selection: json!({"cancels_waves": true}),
+            action: match decision {
+                WaveDecision::CancelsWaves => ChangeAction::Undo,
+                WaveDecision::ResumesWaves => ChangeAction::Replay,
+            },
+            selection: json!({<&str>::from(decision): true}),
             parameters: json!({"operation": replay.operation_id}),
             requested_ids: Vec::new(),
             ..replay.clone()

@@ -388,6 +388,43 @@ async fn a_killed_replay_can_be_resumed_or_cancelled(db: TestDatabase) {
         next.run().expect_status(6);
     }
     assert_eq!(count_undecided(&db), 2);
+    let log = Whizbang::new(&db).args(["audit", "list", "--all"]).run();
+    log.assert_stdout_contains("resumed a replay's waves");
+    log.assert_stdout_contains("cancelled a replay's waves");
+}
+
+#[suite::test(era(V0_4521))]
+async fn cancelling_a_killed_replay_keeps_the_order_of_what_has_arrived_since(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut service = LivingService::start(&db).await;
+    let events = Message::events_with_ids([6, 5, 4, 3, 2, 1]);
+    let (dead, newer) = events.split_at(3);
+    for event in dead {
+        event.send(&db).await;
+    }
+    let mut worker = Worker::start(&db).await;
+    kill(&mut worker, dead).await;
+    worker.crash().await;
+
+    let replay = start(&db, &command(&db, REPLAY)).await;
+    replay.signal(Signal::SIGKILL);
+    replay.wait();
+    for event in newer {
+        event.send(&db).await;
+    }
+    let repeated = command(&db, "replay --all --expect 3").run();
+    screens.add(&repeated.expect_status(6));
+
+    let operation = last_replay(&db).await;
+    for verb in ["resume", "cancel"] {
+        let preview = command(&db, &format!("operation {verb} {operation} --dry-run"));
+        screens.add(&preview.run().expect_status(0));
+    }
+    let cancel = command(&db, &format!("operation cancel {operation}")).spawn();
+    let cancelled = service.work_beside(cancel).await.expect_status(0);
+
+    cancelled.assert_stderr_contains("3 newer messages can now overtake");
+    assert_eq!(numbers(&events, &service.ran), [1, 4, 5, 6]);
 }
 
 #[suite::test(era(V0_4521))]
@@ -639,13 +676,18 @@ async fn messages_that_return_while_the_broker_is_down_are_later_sent_in_order(d
 
     change("replay --table outbox --status undecided,on-hold,promoted --since 1d --no-waves");
     service.work().await;
+    // The same outage has made the dead letters.
+    db.execute("UPDATE wh_dead_letters SET error_text = (SELECT max(error) FROM wh_outbox)")
+        .await;
     change("park --table outbox --all --reset-attempts");
     let newer = Message::new(MessageKind::Event, events[0].stream, 5);
     newer.send(&db).await;
 
     service.broker = Broker::Up;
     change("promote --table outbox --all --min-attempts 0 --include-postponed");
-    let replay = command(&db, "replay --table outbox --status promoted").spawn();
+    let page = include_str!("../../../../docs/tasks/older-services.md");
+    let (_, line) = page.rsplit_once("   whizbang ").unwrap();
+    let replay = command(&db, line.lines().next().unwrap()).spawn();
     service.work_beside(replay).await.expect_status(0);
 
     let all = [&events[..], &[newer]].concat();

@@ -23,7 +23,8 @@ use crate::changes::engine::sequel::Sequel;
 use crate::changes::report::taken_back::TakenBack;
 use crate::domain::replay::late_types::LateTypes;
 use crate::domain::replay::waves::{
-    CATCH_UP_LIMIT, FOLLOWER_LIMIT, LOCK_INTERVAL, LineEntry, STALL_LIMIT, STOP_GRACE, WaveEnd,
+    CATCH_UP_LIMIT, FOLLOWER_LIMIT, LOCK_INTERVAL, LineEntry, STALL_LIMIT, STOP_GRACE,
+    WaveDecision, WaveEnd,
 };
 use crate::error::{Error, ExitStatus, Result};
 use crate::session::context::Context;
@@ -140,10 +141,13 @@ impl Waves {
         }
     }
 
-    /// Records that the unsent messages are to return, so that any process that sends them stops.
-    pub async fn cancel(&mut self, context: &mut Context<'_>) -> Result<()> {
+    /// Records why this process has taken the waves over, if any are left.
+    pub async fn record(&self, context: &mut Context<'_>, decision: WaveDecision) -> Result<()> {
         if !self.lanes.is_empty() {
-            context.store.cancel_waves(&self.replay).await?;
+            context
+                .store
+                .record_wave_decision(&self.replay, decision)
+                .await?;
         }
         Ok(())
     }

@@ -203,10 +203,22 @@ impl Waves {
                 .is_some_and(|(_, deadline)| Clock::now() >= deadline);
 
         if !step.unsent.is_empty() {
-            self.overtaking
-                .extend(others.iter().filter(|id| !foreign.contains(id)));
-            // The next step looks after the others.
-            step.rows.follower_count = others.len();
+            let behind = line.iter().skip_while(|it| !it.is_in_wave());
+            let newer = Vec::from_iter(behind.filter(|it| !it.is_replayed && it.can_wait()));
+            self.overtaking.extend(
+                newer
+                    .iter()
+                    .map(|it| it.id)
+                    .filter(|id| !foreign.contains(id)),
+            );
+
+            // Those that have arrived since the last step would otherwise go together. The next
+            // step looks after them all.
+            step.rows.hold = wind_down(line).hold;
+            step.rows
+                .hold
+                .retain(|(id, _)| !lane.replayed.contains_key(id));
+            step.rows.follower_count = newer.len();
         } else if others.iter().any(|id| foreign.contains(id)) {
             // That replay looks after the stream now, and returns its own messages if it has to.
         } else if is_time_up {
@@ -220,6 +232,11 @@ impl Waves {
 
     /// Undoes the replay of the unsent messages. The others of their streams still wait meanwhile.
     async fn return_unsent(&self, context: &mut Context<'_>, steps: &[StreamStep]) -> Result<()> {
+        if steps.iter().any(|step| !step.rows.hold.is_empty()) {
+            let hold = async |tx: &mut AuditedTx<'_>| move_rows(tx, steps).await;
+            context.store.advance_waves(&self.replay, hold).await?;
+        }
+
         let unsent = BTreeSet::from_iter(steps.iter().flat_map(|step| &step.unsent));
         let read = async |tx: &mut ReadTx<'_>| fetch_items(tx, self.replay.operation_id).await;
         let mut items = context.store.read(read).await?;
