@@ -387,6 +387,12 @@ impl ServiceVitals {
         (gone == 0 || self.standby_result().is_none()).then(|| (count(live), count(gone)))
     }
 
+    /// Counts the live instances that have neither their lock nor a connection.
+    pub fn count_probably_dead(&self) -> i64 {
+        let circumstances = self.circumstances.as_ref();
+        circumstances.map_or(0, |it| it.count_probably_dead()) as i64
+    }
+
     /// The exit code of the first error in any of these services, or success.
     pub fn exit_status<'v>(services: impl IntoIterator<Item = &'v Self>) -> ExitStatus {
         services

@@ -59,8 +59,39 @@ async fn messages_that_ran_in_the_same_crashes_are_all_suspects(db: TestDatabase
         insert_running(&db, 2, holder).await;
     }
 
-    run(&db, "overview").assert_stdout_contains("ne of 2 messages is probably crashing");
+    run(&db, "overview").assert_stdout_contains("ne of 2 messages may be crashing");
     assert_eq!(list_ids(&db, &[]).len(), 2);
+}
+
+#[suite::test(era(V0_8901))]
+async fn the_event_that_has_just_left_the_inbox_is_named_too(db: TestDatabase) {
+    insert_killed(&db).await;
+    let holder = insert_killed(&db).await;
+    let stream = Uuid::now_v7();
+    let mut events = Vec::new();
+    for version in 1..=3 {
+        let event = db.insert(Row::stored_event(stream, version)).await;
+        db.insert(Row::deduplication(event, 1)).await;
+        events.push(event);
+    }
+    let waiting = Row::inbox().id(events[2]).stream(stream).at("-5m");
+    db.insert(waiting.attempts(2).leased_by(holder, "5m")).await;
+
+    for line in ["overview", "poison list"] {
+        let output = run(&db, line);
+        let text = output.stdout + &output.stderr;
+        assert!(text.contains(&format!("event {},", events[1])), "{text}");
+    }
+}
+
+#[suite::test(era(V0_8901))]
+async fn a_service_whose_only_instance_was_killed_needs_attention(db: TestDatabase) {
+    insert_killed(&db).await;
+    run(&db, "check instances").expect_status(2);
+    Screens::new().add(&run(&db, "overview"));
+
+    db.insert(Row::live_instance()).await;
+    run(&db, "check instances").expect_status(0);
 }
 
 #[suite::test(each_era(V0_4521, V0_8901))]

@@ -366,6 +366,9 @@ impl listing::PagedList for PoisonListing {
     fn notes(&self) -> Vec<String> {
         let mut notes = self.filter.messages.local_time_notes();
         notes.extend(self.hidden_note.clone());
+        if !self.suspects.queued.is_empty() {
+            notes.push(self.suspects.describe_other_cause());
+        }
         notes.extend(self.shown.describe_open_end());
         notes.extend(self.shown.describe_overtaking());
         if let Some(outage) = &self.broker_outage {
@@ -384,9 +387,9 @@ impl listing::PagedList for PoisonListing {
             (command!("message show {id}"), "look at the first one"),
             (command!("stream blocked {id}"), "see what its stream needs"),
         ];
-        let purpose = match self.suspects.0.len() {
-            1 => Some("stop the crashes"),
-            2..=MAX_SUGGESTED_IDS => Some("stop the crashes, then replay them one by one"),
+        let purpose = match self.suspects.queued.len() {
+            1 => Some("take it out of the queue"),
+            2..=MAX_SUGGESTED_IDS => Some("take them out, then replay them one by one"),
             _ => None,
         };
         if let Some(purpose) = purpose {

@@ -76,8 +76,11 @@ impl ServiceMetrics {
             expose_types(out, service, types);
         }
         if let Some((live, gone)) = vitals.instance_counts() {
-            out.add_count("whizbang_instances", &[service, ("state", "live")], live);
-            out.add_count("whizbang_instances", &[service, ("state", "gone")], gone);
+            // The alert for a service without instances has to agree with the check.
+            let dead = vitals.count_probably_dead();
+            for (state, count) in [("live", live - dead), ("gone", gone + dead)] {
+                out.add_count("whizbang_instances", &[service, ("state", state)], count);
+            }
         }
         expose_invariants(out, service, &self.checks);
         if let Some(operations) = &self.operations {

@@ -9,8 +9,7 @@ pub fn describe_live_instances(service: &ServiceVitals) -> String {
         return "instances unknown".to_owned();
     };
 
-    let circumstances = service.circumstances.as_ref();
-    let dead = circumstances.map_or(0, |it| it.count_probably_dead()) as i64;
+    let dead = service.count_probably_dead();
     let mut text = counted(live - dead, "live instance", "live instances");
     for (count, state) in [(dead, "probably dead"), (gone, "gone")] {
         if count > 0 {

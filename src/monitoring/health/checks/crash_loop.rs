@@ -27,7 +27,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         suspects => suspects?,
     };
 
-    let value = MeasuredValue::from_count(suspects.0.len() as i64);
+    let value = MeasuredValue::from_count(suspects.queued.len() as i64);
     let Some((summary, cause)) = suspects.summarize().zip(suspects.explain()) else {
         let message = "no message is known to be crashing the service".to_owned();
         return Ok(CheckReading {
@@ -36,13 +36,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         });
     };
 
-    let command = match suspects.0.len() {
+    let command = match suspects.queued.len() {
         1 => suspects.promote().words().to_owned(),
         _ => "poison list".to_owned(),
     };
     Ok(
         CheckReading::new([value], format!("{summary}, because {cause}"), command)
             .with_advice(summary, None)
-            .with_cause(cause),
+            .with_cause(cause)
+            .with_remedy(&suspects.describe_other_cause()),
     )
 }

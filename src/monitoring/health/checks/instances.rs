@@ -9,7 +9,12 @@ use crate::store::service::streams;
 pub(in crate::monitoring::health) const CHECK: HealthCheck = HealthCheck {
     name: CheckName::Instances,
     measures: &[
-        MeasureDefinition::count("instances", "", "1:", "Live instances."),
+        MeasureDefinition::count(
+            "instances",
+            "",
+            "1:",
+            "Live instances, except those that are probably dead.",
+        ),
         MeasureDefinition::count(
             "instances-gone",
             "",
@@ -50,7 +55,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
         return Ok(CheckReading::from_problem(values, problem).usual_in_restart(true));
     }
 
-    let running = live - circumstances.count_probably_dead() as i64;
+    let dead = circumstances.count_probably_dead() as i64;
+    let running = live - dead;
     let summary = counted(running, "instance is running", "instances are running");
     let mut message = format!("{summary}, {gone} gone");
     let notes = circumstances.stopped_instance_notes().into_iter();
@@ -59,12 +65,16 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     }
 
     let reading = CheckReading::new(
-        [live, gone, 0].map(MeasuredValue::from_count),
+        [running, gone + dead, 0].map(MeasuredValue::from_count),
         message,
         "doctor",
     );
+    let problem = match dead {
+        0 => "no instance is running, so no messages are processed",
+        _ => "every instance is probably dead",
+    };
     let have_all_stopped = instances.iter().all(|instance| instance.has_stopped);
     Ok(reading
-        .with_advice("no instance is running, so no messages are processed", None)
-        .usual_in_restart(have_all_stopped))
+        .with_advice(problem, None)
+        .usual_in_restart(have_all_stopped || dead > 0))
 }

@@ -1,5 +1,7 @@
 //! Finds the messages that may be crashing the service.
 
+use std::collections::BTreeSet;
+
 use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 
@@ -10,6 +12,7 @@ use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
     SUSPECTS = [include_str!("crash_loop/suspects.sql")];
+    JUST_FINISHED = [include_str!("crash_loop/just_finished.sql")], needs: ["wh_dead_letters"];
 }
 
 /// The query behind [`find_suspects`], for prefetching.
@@ -18,8 +21,19 @@ pub fn suspects_query() -> Statement {
 }
 
 pub async fn find_suspects(tx: &mut ReadTx<'_>) -> Result<CrashSuspects> {
-    let suspects = tx.fetch_all("look for a crash loop", suspects_query());
-    Ok(CrashSuspects(suspects.await?))
+    const ERROR_CONTEXT: &str = "look for a crash loop";
+
+    let queued: Vec<CrashSuspect> = tx.fetch_all(ERROR_CONTEXT, suspects_query()).await?;
+    let streams = BTreeSet::from_iter(queued.iter().filter_map(|it| it.stream_id));
+    let mut just_finished = Vec::new();
+    if !streams.is_empty() {
+        let query = statement(JUST_FINISHED).param("streams", Vec::from_iter(streams));
+        just_finished = tx.fetch_ids(ERROR_CONTEXT, query).await?;
+    }
+    Ok(CrashSuspects {
+        queued,
+        just_finished,
+    })
 }
 
 impl FromRow<'_, PgRow> for CrashSuspect {
@@ -27,6 +41,7 @@ impl FromRow<'_, PgRow> for CrashSuspect {
         Ok(Self {
             table: super::decode_table(row)?,
             message_id: row.try_get("message_id")?,
+            stream_id: row.try_get("stream_id")?,
             name: row.try_get("name")?,
             crash_count: row.try_get("crash_count")?,
             needs_steal: row.try_get("needs_steal")?,

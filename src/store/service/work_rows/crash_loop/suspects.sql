@@ -17,15 +17,16 @@ WITH instance AS MATERIALIZED (
     WHERE gone.at > now() - interval '1 hour'
       AND (SELECT true FROM service_log AS l WHERE l.message_id = gone.instance_id AND l.source = 'shutdown' LIMIT 1) IS NULL
 ), candidate AS (
-    SELECT w.source_table, w.message_id, w.created_at, w.perspective_name, holder.is_live IS TRUE AS needs_steal,
+    SELECT w.source_table, w.message_id, w.stream_id, w.created_at, w.perspective_name, holder.is_live IS TRUE AS needs_steal,
            least(w.attempts - (holder.is_live AND holder.is_probably_dead IS NOT TRUE)::int,
                  (SELECT count(*) FROM crash WHERE crash.at > w.created_at)) AS crash_count
     FROM (
-        SELECT 'wh_inbox' AS source_table, s.message_id, s.received_at AS created_at, NULL::text AS perspective_name,
+        SELECT 'wh_inbox' AS source_table, s.message_id, s.stream_id, s.received_at AS created_at, NULL::text AS perspective_name,
                s.attempts, queue_state_columns(s)
         FROM inbox_states AS s
         UNION ALL
-        SELECT 'wh_perspective_events', p.event_work_id, p.created_at, p.perspective_name, p.attempts, queue_state_columns(p)
+        SELECT 'wh_perspective_events', p.event_work_id, p.stream_id, p.created_at, p.perspective_name, p.attempts,
+               queue_state_columns(p)
         FROM perspective_rows AS p
     ) AS w
     CROSS JOIN LATERAL (
@@ -41,7 +42,7 @@ WITH instance AS MATERIALIZED (
     ORDER BY c.crash_count DESC
     FETCH FIRST 1 ROW WITH TIES
 )
-SELECT s.source_table, s.message_id, s.crash_count, s.needs_steal,
+SELECT s.source_table, s.message_id, s.stream_id, s.crash_count, s.needs_steal,
        coalesce(s.perspective_name, (SELECT w.message_type::text FROM inbox_rows AS w WHERE w.message_id = s.message_id), '') AS name
 FROM suspect AS s
 ORDER BY s.created_at, s.message_id
