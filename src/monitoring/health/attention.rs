@@ -56,11 +56,15 @@ pub fn list_items(results: &[CheckResult]) -> Vec<AttentionItem<'_>> {
             let advice = result.advice.as_ref()?;
             let command =
                 |words: &str| SuggestedCommand::new(words).for_service(result.service.as_str());
+            let short_command = match advice.only_stream {
+                Some(stream) => command(&format!("stream blocked {stream}")),
+                None => command(advice.short_command.unwrap_or(&advice.command)),
+            };
             Some(AttentionItem {
                 result,
                 text: &advice.text,
                 command: command(&advice.command),
-                short_command: command(advice.short_command.unwrap_or(&advice.command)),
+                short_command,
                 cause: advice.cause.as_deref(),
                 remedy: advice.remedy.as_deref(),
             })

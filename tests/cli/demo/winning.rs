@@ -59,7 +59,7 @@ impl Player {
     /// Takes the command beside the first problem, follows the first suggestions until one is a
     /// change, and repeats that until no problem is left.
     fn play(&mut self) {
-        const MAX_SUGGESTIONS: usize = 31;
+        const MAX_SUGGESTIONS: usize = 30;
 
         let mut followed_count = 0;
         while let Some(problem) = self.look("overview").stdout.split(['●', '▲']).nth(1) {

@@ -94,7 +94,7 @@ pub struct StreamBlockedArgs {
     #[arg(long, conflicts_with = "id")]
     count_followers: bool,
     /// Only streams that are stuck and need attention
-    #[arg(long = "stuck", conflicts_with = "id")]
+    #[arg(long = "stuck", conflicts_with_all = ["id", "oldest"])]
     stalled: bool,
     /// Include projections that an instance is processing
     #[arg(long, conflicts_with = "id")]

@@ -10,6 +10,7 @@ pub use report::KIND;
 
 use clap::Args;
 
+use crate::base::ids::IdSpace;
 use crate::base::sentences::as_sentence;
 use crate::domain::check::CheckState;
 use crate::domain::tables::WorkTable;
@@ -97,6 +98,10 @@ fn starvation_note(service: &ServiceVitals) -> Option<String> {
 }
 
 fn print_screens(context: &mut Context<'_>, services: &[ServiceVitals]) -> Result<()> {
+    let results = services.iter().flat_map(|service| &service.check_results);
+    let streams = results.filter_map(|result| result.advice.as_ref()?.only_stream);
+    context.console.abbreviate(IdSpace::Messages, streams);
+
     let database = context.store.target().database.value.as_str();
     let draw = if context.fleet_member().is_some() {
         screen::draw_brief

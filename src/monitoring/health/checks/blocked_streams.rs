@@ -4,9 +4,10 @@ use super::{CheckName, CheckReading, HealthCheck, MeasureDefinition, ServiceCach
 use crate::domain::check::MeasuredValue;
 use crate::domain::diagnosis::{LaneSurvey, ServiceCircumstances, SurveyScope, diagnose_row};
 use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::ReadTx;
-use crate::store::service::streams::{self, BlockedLanes};
+use crate::store::service::streams::{self, BlockedLaneHead, BlockedLanes};
 use crate::store::service::work_rows::overview;
 
 pub(in crate::monitoring::health) const CHECK: HealthCheck = HealthCheck {
@@ -70,11 +71,29 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
             }
         }
     };
-    let reading = reading.with_advice(advice, None);
-    Ok(if survey.is_incomplete {
-        reading
-    } else {
-        reading.with_short_command("stream blocked")
+    let mut reading = reading.with_advice(advice, None);
+    if survey.is_incomplete {
+        return Ok(reading);
+    }
+
+    if streams.stuck == 1
+        && let Some(advice) = &mut reading.advice
+    {
+        let head = stuck_heads(blocked, &circumstances).next();
+        advice.only_stream = head.and_then(|(_, row)| row.stream_id);
+    }
+    Ok(reading.with_short_command("stream blocked"))
+}
+
+fn stuck_heads<'b>(
+    blocked: &'b BlockedLanes,
+    circumstances: &ServiceCircumstances,
+) -> impl Iterator<Item = (&'b BlockedLaneHead, &'b WorkRow)> {
+    blocked.lanes.iter().filter_map(move |lane| {
+        let head = lane.head.as_read()?;
+        diagnose_row(head, circumstances)
+            .is_stalled()
+            .then_some((lane, &head.row))
     })
 }
 
@@ -87,15 +106,11 @@ fn count_stuck_followers(
 ) -> Option<i64> {
     let mut head_count = 0;
     let mut follower_count = 0;
-    for lane in &blocked.lanes {
-        if let Some(head) = lane.head.as_read()
-            && diagnose_row(head, circumstances).is_stalled()
-        {
-            head_count += 1;
-            let is_in_line = head.row.table != WorkTable::Inbox || head.row.inbox_line().is_some();
-            if is_in_line && !head.row.lets_followers_pass {
-                follower_count += lane.follower_count?;
-            }
+    for (lane, head) in stuck_heads(blocked, circumstances) {
+        head_count += 1;
+        let is_in_line = head.table != WorkTable::Inbox || head.inbox_line().is_some();
+        if is_in_line && !head.lets_followers_pass {
+            follower_count += lane.follower_count?;
         }
     }
     (head_count == stuck_head_count).then_some(follower_count)

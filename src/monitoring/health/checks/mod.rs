@@ -35,6 +35,8 @@ pub use name::CheckName;
 use std::future::Future;
 use std::pin::Pin;
 
+use uuid::Uuid;
+
 use super::cache::{CheckOptions, ServiceCache};
 use super::saga_counts::SagaCounts;
 use crate::base::text::counted;
@@ -173,6 +175,8 @@ pub struct CheckAdvice {
     pub command: String,
     /// A command without the filters of `command`, which fits beside `text` on the overview.
     pub short_command: Option<&'static str>,
+    /// The only stream that is concerned, which the overview then explains instead of listing it.
+    pub only_stream: Option<Uuid>,
     /// Why the problem exists, as a clause that can follow "because".
     pub cause: Option<String>,
     /// How to fix the problem, if running the command is not enough.
