@@ -35,7 +35,7 @@ pub enum ExitStatus {
     Timeout = 10,
     /// The audit record could not be written; its transaction was rolled back.
     Audit = 11,
-    /// Something was found, and `--fail-if-found` or `--fail-if-new` was given.
+    /// Something was found, and a flag such as `--fail-if-found` was given.
     Found = 12,
     /// A bug in whizbang.
     Bug = 70,
@@ -100,7 +100,7 @@ impl ExitStatus {
         ),
         (
             Self::Found,
-            "something was found (only with --fail-if-found or --fail-if-new)",
+            "something was found (only with a flag such as --fail-if-found)",
         ),
         (Self::Bug, "a bug in whizbang"),
         (Self::Output, "the output could not be written"),

@@ -1,7 +1,6 @@
 //! The rules of `replay --redeliver`, which delivers stored events to their receptors again.
 
 use serde_json::json;
-use uuid::Uuid;
 
 use super::guards::flags::RerunGuard;
 use crate::base::instant::Instant;
@@ -53,7 +52,7 @@ impl Verb for RedeliverVerb {
 
         let plan = |delivery: &EventDelivery| match evidence.remove(&delivery.id) {
             Some(evidence) => plan_event(delivery, evidence, running_since),
-            None => PlannedItem::not_found(delivery.id, explain_missing_event(delivery)),
+            None => PlannedItem::without_row(delivery.id, explain_missing_event(delivery)),
         };
         Ok(deliveries.iter().map(plan).collect())
     }
@@ -97,24 +96,32 @@ impl Verb for RedeliverVerb {
     }
 }
 
-fn explain_missing_event(delivery: &EventDelivery) -> String {
-    match delivery.dead_letter_id {
-        Some(letter) => replay_instead(letter),
-        None if delivery.is_queued => STILL_QUEUED.to_owned(),
-        None if delivery.was_received => "It was received, but isn't in the event store. The \
-            service keeps no body of a command, so only its sender can repeat it."
-            .to_owned(),
-        None => "The event store has no such event. If it is a command, only its sender can \
-                 repeat it."
-            .to_owned(),
+fn explain_missing_event(delivery: &EventDelivery) -> Objection {
+    if let Some(objection) = object_to_other_copy(delivery) {
+        objection
+    } else if delivery.was_received {
+        let message = "It was received, but isn't in the event store. The service keeps no body \
+                       of a command, so only its sender can repeat it.";
+        Objection::new(ObjectionCode::NotStored, message)
+    } else {
+        let message = "The event store has no such event. If it is a command, only its sender \
+                       can repeat it.";
+        Objection::new(ObjectionCode::NotFound, message)
     }
 }
 
-const STILL_QUEUED: &str = "It is in the inbox, and will run from there.";
+/// Objects if the message is still in the inbox, or has a dead letter.
+fn object_to_other_copy(delivery: &EventDelivery) -> Option<Objection> {
+    if delivery.is_queued {
+        let message = "It is in the inbox, and will run from there.";
+        let objection = Objection::new(ObjectionCode::InQueue, message);
+        return Some(objection.with_plural("They are in the inbox, and will run from there."));
+    }
 
-fn replay_instead(letter: Uuid) -> String {
-    let show = command!("dlq show {letter}");
-    format!("It has a dead letter, which has to be replayed instead. See {show}.")
+    let show = command!("dlq show {}", delivery.dead_letter_id?);
+    let message = format!("It has a dead letter, which has to be replayed instead. See {show}.");
+    let objection = Objection::new(ObjectionCode::OtherIncarnation, message);
+    Some(objection.with_plural("They have dead letters, which have to be replayed instead."))
 }
 
 fn plan_event(
@@ -161,12 +168,8 @@ fn plan_event(
 fn object_to_delivery(delivery: &EventDelivery) -> Option<Objection> {
     use ObjectionCode as Code;
 
-    Some(if delivery.is_queued {
-        Objection::new(Code::InQueue, STILL_QUEUED)
-            .with_plural("They are in the inbox, and will run from there.")
-    } else if let Some(letter) = delivery.dead_letter_id {
-        Objection::new(Code::OtherIncarnation, replay_instead(letter))
-            .with_plural("They have dead letters, which have to be replayed instead.")
+    Some(if let Some(objection) = object_to_other_copy(delivery) {
+        objection
     } else if !delivery.was_received {
         let message = "This service did not receive it, but emitted it itself.";
         Objection::new(Code::NotReceived, message)

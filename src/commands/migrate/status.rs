@@ -32,9 +32,9 @@ impl MigrateStatusArgs {
 
         if status.pending().next().is_some() {
             let purpose = if status.is_new() {
-                "install the audit log"
+                "install the audit log, as the owner"
             } else {
-                "apply them"
+                "apply them, as the owner"
             };
             context.suggest(&command!("migrate run"), purpose);
             context.suggest(&command!("migrate plan"), "print the SQL for a DBA");

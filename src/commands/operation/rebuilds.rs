@@ -95,7 +95,10 @@ async fn print(
     if context.console.layout().shows_screen() {
         context.console.show(&draw(streams))?;
     } else {
-        let mut summary = Summary::from_iter([("operation_id".to_owned(), json!(id))]);
+        let mut summary = Summary::from_iter([
+            ("operation_id".to_owned(), json!(id)),
+            ("skipped".to_owned(), json!(operation.tally().skipped)),
+        ]);
         for &outcome in RebuildOutcome::VARIANTS {
             let count = with_outcome(outcome).count();
             summary.insert(outcome.name().replace('-', "_"), json!(count));
@@ -231,6 +234,10 @@ pub static KIND: ReportKind<StreamRebuild> = ReportKind {
     shape: ReportShape::List,
     summary: &[
         ("operation_id", "the operation"),
+        (
+            "skipped",
+            "streams that the operation left out, which have no row",
+        ),
         ("failed", "rows that the service could not rebuild"),
         ("disturbed", "rows that need another rebuild"),
         ("waiting", "rows that the service has yet to rebuild"),

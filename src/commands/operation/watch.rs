@@ -19,6 +19,8 @@ use crate::domain::runbook::worst_exit_status;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
+use crate::session::launch::hint_at_watch;
+use crate::store::UnfinishedWork;
 use crate::store::operator::bulk::OperationProgress;
 use crate::store::operator::outcomes::fetch_outcomes;
 
@@ -71,11 +73,26 @@ pub async fn run_and_follow(
         every: DEFAULT_INTERVAL,
         first_try: true,
     };
-    let watch_status = watch.run(context).await?;
+    let watch_status =
+        wait_after_change(context, id, async |context| watch.run(context).await).await?;
     result.map(|conclusion| {
         let status = worst_exit_status([conclusion.status, watch_status]);
         conclusion.with_status(status)
     })
+}
+
+/// Waits for the outcome of a change. If that fails or is interrupted, the error names the
+/// operation, because a script has not yet got its report.
+pub async fn wait_after_change<T>(
+    context: &mut Context<'_>,
+    operation: Uuid,
+    wait: impl AsyncFnOnce(&mut Context<'_>) -> Result<T>,
+) -> Result<T> {
+    let progress = context.store.progress().clone();
+    progress.set_unfinished(Some(UnfinishedWork::Watch(operation)));
+    let result = wait(context).await;
+    progress.set_unfinished(None);
+    result.map_err(|error| hint_at_watch(error, operation))
 }
 
 impl OperationWatchArgs {
@@ -102,7 +119,7 @@ impl OperationWatchArgs {
             let mut progress = items.iter().map(|item| item.outcome.progress());
             if !operation.is_open() && !progress.any(|it| self.should_wait_for(it)) {
                 let per_message = false;
-                outcomes::print(context, id, &items, per_message)?;
+                outcomes::print(context, id, &operation, &items, per_message)?;
                 let has_returned = super::waves::warn_about_unsent(context, id, &operation).await;
                 return Ok(
                     if has_returned || items.iter().any(|item| item.outcome.needs_attention()) {

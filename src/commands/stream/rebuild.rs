@@ -16,7 +16,7 @@ use crate::changes::selection::check_id_arguments;
 use crate::changes::verbs::rebuild::RebuildVerb;
 use crate::changes::{self, SelectedItems};
 use crate::commands::operation::rebuilds::wait;
-use crate::commands::operation::watch::{DEFAULT_INTERVAL, run_and_follow};
+use crate::commands::operation::watch::{DEFAULT_INTERVAL, run_and_follow, wait_after_change};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::rebuild::RebuildOutcome;
 use crate::error::{Error, Result};
@@ -130,7 +130,9 @@ impl StreamRebuildArgs {
         operation: Uuid,
     ) -> Result<()> {
         for _ in 0..MAX_REPEATS {
-            let (first, mut streams) = wait(context, operation, DEFAULT_INTERVAL).await?;
+            let outcomes =
+                async |context: &mut Context<'_>| wait(context, operation, DEFAULT_INTERVAL).await;
+            let (first, mut streams) = wait_after_change(context, operation, outcomes).await?;
             streams.retain(|stream| stream.outcome() == RebuildOutcome::Disturbed);
             let mut ids = Vec::from_iter(streams.iter().map(|stream| stream.stream_id));
             ids.dedup();

@@ -150,6 +150,8 @@ pub enum ObjectionCode {
     NotPurged,
     #[strum(message = "This service did not receive them, but emitted them itself.")]
     NotReceived,
+    #[strum(message = "They aren't stored events, so only their senders can repeat them.")]
+    NotStored,
     #[strum(message = "An older version of whizbang did not record enough to undo them.")]
     NotRecorded,
     #[strum(message = "Their envelopes could not be restored after a purge.")]

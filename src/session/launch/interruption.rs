@@ -137,11 +137,21 @@ pub fn hint_at_waves(error: Error, replay: Uuid) -> Error {
     ))
 }
 
+/// Says that the end of a wait has left its operation as it is.
+pub fn hint_at_watch(error: Error, operation: Uuid) -> Error {
+    error.hint(format!(
+        "only the wait has ended, so don't repeat the change; go on with {}",
+        command!("operation watch {operation}")
+    ))
+}
+
 /// Adds hints on how to go on with work that is partly committed.
 fn add_unfinished_hints(error: Error, work: UnfinishedWork) -> Error {
     match work {
         UnfinishedWork::Items(operation) => add_resume_hints(error, operation),
         UnfinishedWork::Waves(operation) => hint_at_waves(error, operation),
+        // The hint of a timeout would have the user repeat the change.
+        UnfinishedWork::Watch(operation) => hint_at_watch(error.without_hints(), operation),
         UnfinishedWork::Request(id) => {
             let show = command!("operation show {id}");
             let cancel = command!("operation cancel {id}");

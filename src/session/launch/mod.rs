@@ -4,7 +4,7 @@
 mod interruption;
 mod signals;
 
-pub use self::interruption::hint_at_waves;
+pub use self::interruption::{hint_at_watch, hint_at_waves};
 use std::cell::OnceCell;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};

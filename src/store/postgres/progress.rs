@@ -35,6 +35,8 @@ pub enum UnfinishedWork {
     Runbook(Uuid),
     /// A request, which a runner executes whether or not we wait for it.
     Request(Uuid),
+    /// The wait for what the service makes of an operation.
+    Watch(Uuid),
 }
 
 /// The state of the running transaction, shared with the interrupt handler.

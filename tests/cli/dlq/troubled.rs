@@ -77,6 +77,9 @@ async fn it_lists_what_is_dead_failing_parked_or_behind_those(db: TestDatabase) 
         list_statuses(&db, "--error-contains mail --cause transient -o json").len(),
         1
     );
+    let without_error = list_statuses(&db, "--group none -o json");
+    assert!(without_error.values().any(|status| status == "failing"));
+    assert!(without_error.values().all(|status| status != "blocked"));
     let of_tenant = list_statuses(&db, "--tenant acme -o json");
     assert_eq!(Vec::from_iter(of_tenant.values()), ["blocked"]);
 }

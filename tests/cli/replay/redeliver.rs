@@ -76,6 +76,9 @@ async fn what_cannot_be_delivered_again_says_why(db: TestDatabase) {
 
     let answer = run_change(&db, &format!("replay {command} {REDELIVER}"));
     assert!((answer.stdout + &answer.stderr).contains("only its sender can repeat it"));
+    let another = db.insert(Row::deduplication(Uuid::now_v7(), 1)).await;
+    let both = change(&db, &format!("replay {command} {another} {REDELIVER}"));
+    Screens::new().add(&both.run());
     expect_refused(&db, emitted, &[REDELIVER], "not-received");
     expect_refused(&db, dead, &[REDELIVER], "other-incarnation");
 

@@ -97,12 +97,11 @@ impl DlqGroupsArgs {
             ("groups".to_owned(), json!(group_count)),
             ("total".to_owned(), json!(total)),
         ]);
-        fleet.emit(&KIND, &groups, summary)?;
         if self.fail_if_new_since.is_some() {
-            let (verdict, status) = judge_new_errors(group_count);
-            fleet.console.note(&verdict);
-            return Ok(status);
+            return report_new_errors(fleet, &groups, group_count, summary);
         }
+
+        fleet.emit(&KIND, &groups, summary)?;
 
         if total > 0 && layout.shows_screen() {
             let counts = DecisionCounts {
@@ -139,6 +138,25 @@ impl DlqGroupsArgs {
 
         Ok(fleet.list_exit_status(group_count))
     }
+}
+
+/// `group_count` includes the groups beyond the limit.
+fn report_new_errors(
+    fleet: &mut Fleet<'_>,
+    groups: &[FleetGroup],
+    group_count: usize,
+    summary: Summary,
+) -> Result<ExitStatus> {
+    if group_count > 0 || !fleet.console.layout().shows_screen() {
+        fleet.emit(&KIND, groups, summary)?;
+    }
+
+    let (verdict, status) = judge_new_errors(group_count);
+    // A service that didn't answer may have a new error.
+    if group_count > 0 || fleet.is_complete() {
+        fleet.console.note(&verdict);
+    }
+    Ok(status)
 }
 
 /// Keeps the groups of a table only for the first profile that reads it. Older services of one

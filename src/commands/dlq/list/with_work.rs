@@ -284,6 +284,10 @@ impl PagedList for TroubleListing {
     fn matches_filter(&self, (_, row): &ListedMessage) -> bool {
         let filter = &self.dead_letters.filter.messages;
         match row.as_read() {
+            // The group `none` is for messages that have failed without an error.
+            Some(row) if row.trouble == Some(Trouble::Blocked) && !filter.groups.is_empty() => {
+                false
+            }
             Some(row) => filter.admits(row.error.as_deref(), row.judgement.as_ref()),
             None => !filter.has_client_side_conditions(),
         }

@@ -99,12 +99,13 @@ pub async fn report(
         .store
         .read(async |tx| fetch_outcomes(tx, id, None).await)
         .await?;
-    print(context, id, &items, per_message)
+    print(context, id, operation, &items, per_message)
 }
 
 pub(super) fn print(
     context: &mut Context<'_>,
     id: Uuid,
+    operation: &OperationProgress,
     items: &[MessageOutcome],
     per_message: bool,
 ) -> Result<()> {
@@ -116,7 +117,7 @@ pub(super) fn print(
     if console.layout().shows_screen() {
         console.show(&screen::draw_groups(items, &groups, console.layout()))?;
     } else {
-        console.emit(&KIND, &groups, None, &summary(id, items))?;
+        console.emit(&KIND, &groups, None, &summary(id, operation, items))?;
         console.note(&summarize(items));
         for remark in remarks(items.iter(), console.layout()) {
             console.note(&remark);
@@ -173,9 +174,10 @@ fn describe(outcome: Outcome) -> &'static str {
     setback.unwrap_or_else(|| outcome.label().words())
 }
 
-fn summary(operation: Uuid, items: &[MessageOutcome]) -> Summary {
+fn summary(id: Uuid, operation: &OperationProgress, items: &[MessageOutcome]) -> Summary {
     let mut summary = Summary::new();
-    summary.insert("operation_id".to_owned(), json!(operation));
+    summary.insert("operation_id".to_owned(), json!(id));
+    summary.insert("skipped".to_owned(), json!(operation.tally().skipped));
     for &fate in MessageFate::VARIANTS {
         let fates = items.iter().map(|item| item.outcome.fate_field());
         let count = fates.filter(|&it| it == fate).count();
@@ -237,6 +239,10 @@ pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
     shape: ReportShape::List,
     summary: &[
         ("operation_id", "the operation"),
+        (
+            "skipped",
+            "items that the operation left out, which have no outcome",
+        ),
         ("dead_again", "messages that were dead-lettered again"),
         (
             "refused",

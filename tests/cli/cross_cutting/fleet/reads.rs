@@ -355,3 +355,17 @@ async fn a_table_that_two_services_share_counts_once(db: TestDatabase) {
         assert_eq!(report(line)["data"].as_array().unwrap().len(), count);
     }
 }
+
+#[suite::test]
+async fn the_deploy_gate_gives_no_all_clear_for_a_database_that_is_down() {
+    let shop = Shop::new().await;
+    let gate = |fleet| {
+        shop.run(&format!(
+            "dlq groups --fail-if-new-since 10m --fleet {fleet}"
+        ))
+    };
+
+    let mut screens = Screens::new();
+    screens.add(&gate("shop").expect_status(0));
+    screens.add(&gate("broken").expect_status(3));
+}

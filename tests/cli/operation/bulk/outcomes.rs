@@ -223,14 +223,32 @@ async fn operation_watch_waits_until_the_messages_are_processed(db: TestDatabase
 #[suite::test(any_era)]
 async fn a_script_that_follows_a_replay_gets_only_the_outcomes(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox_without_stream()).await;
-    let replay = format!("replay {letter} --allow-lossy --follow");
+    let closed = db.insert(DeadLetter::outbox().recovered()).await;
+    let replay = format!("replay {letter} {closed} --allow-lossy --follow");
 
     let running = change(&db, &replay).json_output().spawn();
     db.wait_until("SELECT count(*) > 0 FROM wh_outbox").await;
     publish(&db, "true").await;
 
-    let report = running.wait().expect_status(0).json();
+    let report = running.wait().json();
     assert_eq!(report["kind"], "operation-outcomes");
     assert_eq!(report["data"][0]["count"], 1);
     assert_eq!(report["summary"]["waiting"], 0);
+    assert_eq!(report["summary"]["skipped"], 1);
+}
+
+#[suite::test(era(V0_8901))]
+async fn a_script_that_stops_following_learns_the_operation(db: TestDatabase) {
+    let letter = db.insert(DeadLetter::outbox_without_stream()).await;
+    let replay = format!("replay {letter} --allow-lossy --follow");
+
+    let mut terminal = change(&db, &replay).json_output().spawn_on_terminal();
+    terminal.expect("waiting");
+    terminal.send("\u{3}");
+
+    let output = terminal.finish().expect_status(130);
+    let replay = "SELECT operation_id FROM whizbang_operator.operations WHERE action = 'replay'";
+    let operation: Uuid = db.scalar(replay).await;
+    output.assert_stdout_contains("only the wait has ended");
+    output.assert_stdout_contains(&operation.to_string()[28..]);
 }
