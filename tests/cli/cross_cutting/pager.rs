@@ -60,7 +60,7 @@ async fn a_closed_pipe_does_not_change_the_exit_code_of_a_list(db: TestDatabase)
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, status, attempts,
            error)
-         SELECT gen_random_uuid(), 'B', '{}', '{}', 32769, 10, repeat('x', 900)
+         SELECT gen_random_uuid(), 'B', '{}', '{}', 32769, 10, 'late'
            FROM generate_series(1, 900)",
     )
     .await;

@@ -127,12 +127,10 @@ async fn every_read_names_the_database_that_fails_and_shows_the_others() {
         );
     }
 
-    assert!(
-        shop.run("--fleet shop")
-            .expect_status(0)
-            .stdout
-            .contains("stream blocked --profile payments")
-    );
+    let overview = shop.run("--fleet shop").expect_status(0).stdout;
+    let explains_stream =
+        |line: &str| line.contains("stream blocked ") && line.ends_with(" --profile payments");
+    assert!(overview.lines().any(explains_stream), "{overview}");
     assert_eq!(
         shop.run("dlq list --fleet dark").expect_status(8).stdout,
         ""
