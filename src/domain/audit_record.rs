@@ -2,7 +2,7 @@
 //!
 //! Undo, the outcomes and the checks read these fields in SQL, also from the records of earlier
 //! versions. So a field can be added, but never renamed. `tests/properties/architecture.rs` checks
-//! that SQL reads no other key.
+//! that SQL reads no other key, except `changed_at`, which the macro `dated_record` adds.
 
 use std::collections::BTreeMap;
 

@@ -3,7 +3,7 @@ INSERT INTO whizbang_operator.items
     (operation_id, ordinal, named, source_table, message_id, dead_letter_id, stream_id, result, message, before, after, chunk)
 SELECT $operation, item.ordinal, item.named, item.source_table, d.source_id, d.dead_letter_id,
        sent_stream_of(d),
-       'done', item.message, to_jsonb(d), item.after, $chunk
+       'done', item.message, to_jsonb(d), dated_record(item.after, $chunk::int), $chunk
 FROM unnest($ordinals::int[], $dead_letters::uuid[], $requested_ids::text[], $source_tables::text[],
             $result_messages::text[], $after_images::jsonb[])
     AS item (ordinal, dead_letter_id, named, source_table, message, after)

@@ -10,6 +10,7 @@ use super::{
     resume_command, show_operation, totals,
 };
 use crate::cross_cutting::failures::{hold_lock, wait_for_sessions, wait_until_blocked};
+use crate::support::change::{change, make_change};
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
@@ -21,6 +22,26 @@ const LOCK_ALL_STREAMS_SQL: &str =
 
 /// A large replay is split over two connections.
 const BOTH_CONNECTIONS_WAIT: &str = "count(*) FILTER (WHERE wait_event_type = 'Lock') = 2";
+
+#[suite::test(any_era)]
+async fn a_park_between_two_chunks_keeps_its_record(db: TestDatabase) {
+    insert_dead_letters(&db, 20).await;
+    let operation = plan_replay(&db);
+    let applying = resume_command(&db, &operation)
+        .args(["--rate", "1"])
+        .spawn();
+    db.wait_until("SELECT count(*) > 0 FROM wh_outbox").await;
+    applying.signal(Signal::SIGKILL);
+    applying.wait();
+
+    let message: Uuid = db.scalar("SELECT message_id FROM wh_outbox LIMIT 1").await;
+    make_change(&db, &format!("park {message} --actor maria"));
+    let unpark = || change(&db, &format!("unpark {message} --actor sam")).run();
+    unpark().assert_stdout_contains("parked by maria");
+
+    resume_command(&db, &operation).run().expect_status(0);
+    unpark().assert_stdout_contains("parked by maria");
+}
 
 #[suite::test(any_era)]
 async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabase) {

@@ -51,6 +51,16 @@ without_saved_body($image, $message_id, $table_name, $service_name) :=
         LIMIT 1
     ), $image);
 
+-- What to record about an item. A chunk adds its time, because others can change the row before the operation ends.
+dated_record($record, $chunk_number) :=
+    CASE WHEN $chunk_number IS NOT NULL AND jsonb_typeof($record) = 'object'
+         THEN $record || jsonb_build_object('changed_at', statement_timestamp())
+         ELSE $record
+    END;
+
+-- When the change of an item was made. That is null for an unfinished operation of 0.11.0 or earlier.
+change_time_of($operation, $item) := least(($item.after ->> 'changed_at')::timestamptz, $operation.settled_at);
+
 -- The id of the row that the change left. An edit gives the message a new one.
 row_id_of($item) := coalesce(($item.after ->> 'message_id')::uuid, $item.message_id);
 

@@ -50,7 +50,7 @@ CROSS JOIN LATERAL (
            (i.before ->> 'instance_id')::uuid AS instance_id, (i.before ->> 'lease_expiry')::timestamptz AS lease_expiry
 ) AS was
 WHERE i.result = 'done' AND can_end_park(o) AND NOT was_undone(i)
--- Operations may finish in a different order than they were planned.
+-- Operations may overlap, and may be applied in a different order than they were planned.
 WINDOW newest_first AS (
-    PARTITION BY i.message_id, o.service, place.source_table ORDER BY o.settled_at DESC NULLS FIRST, o.operation_id DESC
+    PARTITION BY i.message_id, o.service, place.source_table ORDER BY change_time_of(o, i) DESC NULLS FIRST, o.operation_id DESC
 ), all_changes AS (newest_first ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING)

@@ -1,7 +1,7 @@
 -- When dead letters were due before we held them or gave them up, according to the before-image. Skips those that we or
 -- the service have made due again since. Undone operations are ignored.
 WITH decided AS (
-    SELECT i.dead_letter_id, i.before, o.action, coalesce(o.settled_at, 'infinity') AS at,
+    SELECT i.dead_letter_id, i.before, o.action, coalesce(change_time_of(o, i), 'infinity') AS at,
            coalesce(i.after -> 'left' -> 'retried_on_generations', i.before -> 'retried_on_generations') AS generations
     FROM whizbang_operator.items AS i
     JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
