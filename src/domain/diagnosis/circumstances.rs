@@ -323,6 +323,10 @@ impl ServiceCircumstances {
             .is_some_and(|instance| instance.live && instance.is_probably_dead)
     }
 
+    pub fn are_all_probably_dead(&self) -> bool {
+        self.has_live_instance() && self.live_instances().all(|it| it.is_probably_dead)
+    }
+
     pub fn count_probably_dead(&self) -> usize {
         let instances = self.live_instances();
         instances.filter(|it| it.is_probably_dead).count()

@@ -204,6 +204,9 @@ impl ServiceVitals {
         if let Some(standstill) = circumstances.standstill_reason() {
             return Some(DelayCause::Standstill(standstill));
         }
+        if circumstances.are_all_probably_dead() {
+            return Some(DelayCause::Standstill("probably no instance is running"));
+        }
 
         let blocks_oldest = |lane: &&BlockedLaneHead| {
             // A head that was left behind counts as waiting itself.

@@ -4,7 +4,9 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::io;
 
-use super::{Cell, Column, Layout, PageInfo, ReportKind, ReportOutline, ReportWriter, Summary};
+use super::{
+    Cell, Column, Layout, PageInfo, ReportKind, ReportOutline, ReportWriter, Summary, table,
+};
 use crate::base::cursor::PageCursor;
 use crate::error::{Error, Result};
 
@@ -46,6 +48,11 @@ impl RecordedReport {
             rows: rows.iter().map(cells).collect(),
             ..Self::new(kind.outline())
         }
+    }
+
+    /// Lets a terminal abbreviate the ids of the rows before they are written.
+    pub fn add_ids(&self, layout: &mut Layout) {
+        table::add_ids(&self.outline.columns, &self.rows, layout);
     }
 
     /// Builds a merged report from rows that each name their profile.

@@ -279,7 +279,10 @@ impl Console {
     /// Returns the report that was kept back, if the command had one.
     pub fn take_withheld_report(&mut self) -> Option<RecordedReport> {
         self.withholds_report = false;
-        self.withheld_report.take()
+        let report = self.withheld_report.take()?;
+        // A headline comes first, and may name one of the rows.
+        report.add_ids(&mut self.layout);
+        Some(report)
     }
 
     pub fn emit_recorded(&mut self, report: RecordedReport) -> Result<()> {

@@ -94,6 +94,33 @@ async fn a_service_whose_only_instance_was_killed_needs_attention(db: TestDataba
     run(&db, "check instances").expect_status(0);
 }
 
+#[suite::test(era(V0_8901))]
+async fn dead_instances_are_reported_once_and_are_not_called_slow(db: TestDatabase) {
+    let killed = Row::live_instance()
+        .column("connection_mode", "direct")
+        .column("started_at", time("-1h"));
+    db.insert(killed.column("last_heartbeat_at", time("-1s")))
+        .await;
+    db.insert(Row::outbox().at("-20m")).await;
+
+    let overview = run(&db, "overview");
+    overview.assert_stdout_contains("because probably no instance is running");
+    assert_eq!(overview.stderr, "");
+}
+
+#[suite::test(era(V0_8901))]
+async fn a_terminal_shortens_the_id_of_a_suspect_everywhere(db: TestDatabase) {
+    insert_killed(&db).await;
+    let holder = insert_killed(&db).await;
+    let id = insert_running(&db, 2, holder).await.to_string();
+
+    for line in ["overview", "poison list"] {
+        let screen = Whizbang::new(&db).args(line.split(' ')).run_on_terminal();
+        screen.assert_stdout_contains(&format!("OrderPlaced {} may be", &id[28..]));
+        assert!(!screen.stdout.contains(&id), "{}", screen.stdout);
+    }
+}
+
 #[suite::test(each_era(V0_4521, V0_8901))]
 async fn nobody_is_blamed_for_restarts_or_for_earlier_crashes(db: TestDatabase) {
     let stopped = insert_killed(&db).await;

@@ -55,7 +55,7 @@ impl OverviewArgs {
         let layout = context.console.layout();
         if layout.shows_screen() {
             // Don't repeat in a note what the screen already says.
-            for on_screen in services.iter().filter_map(starvation_note) {
+            for on_screen in services.iter().flat_map(notes_on_screen) {
                 notes.retain(|note| *note != on_screen);
             }
             print_screens(context, &services)?;
@@ -84,23 +84,26 @@ fn has_unreported_wait(service: &ServiceVitals) -> bool {
         && WorkTable::ALL.into_iter().any(is_waiting)
 }
 
-/// Returns the note about a starved inbox, if the screen reports that problem too.
-fn starvation_note(service: &ServiceVitals) -> Option<String> {
-    let is_on_screen = screen::starving_row(service).is_some();
-    if !is_on_screen {
-        return None;
+/// Returns the notes about problems that the screen reports too.
+fn notes_on_screen(service: &ServiceVitals) -> Vec<String> {
+    let mut notes = Vec::new();
+    if let Some(circumstances) = &service.circumstances {
+        if screen::starving_row(service).is_some() {
+            notes.extend(circumstances.starved_inbox_note(Some(&service.service)));
+        }
+        if circumstances.are_all_probably_dead() {
+            notes.extend(circumstances.doubtful_instance_notes());
+        }
     }
-
-    service
-        .circumstances
-        .as_ref()?
-        .starved_inbox_note(Some(&service.service))
+    notes
 }
 
 fn print_screens(context: &mut Context<'_>, services: &[ServiceVitals]) -> Result<()> {
     let results = services.iter().flat_map(|service| &service.check_results);
-    let streams = results.filter_map(|result| result.advice.as_ref()?.only_stream);
-    context.console.abbreviate(IdSpace::Messages, streams);
+    for advice in results.filter_map(|result| result.advice.as_ref()) {
+        let ids = advice.messages.iter().copied().chain(advice.only_stream);
+        context.console.abbreviate(IdSpace::Messages, ids);
+    }
 
     let database = context.store.target().database.value.as_str();
     let draw = if context.fleet_member().is_some() {

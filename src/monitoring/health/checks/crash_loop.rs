@@ -43,6 +43,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReadi
     Ok(
         CheckReading::new([value], format!("{summary}, because {cause}"), command)
             .with_advice(summary, None)
+            .with_messages(suspects.ids())
             .with_cause(cause)
             .with_remedy(&suspects.describe_other_cause()),
     )

@@ -177,6 +177,8 @@ pub struct CheckAdvice {
     pub short_command: Option<&'static str>,
     /// The only stream that is concerned, which the overview then explains instead of listing it.
     pub only_stream: Option<Uuid>,
+    /// The queued messages that it names, whose ids a terminal may abbreviate.
+    pub messages: Vec<Uuid>,
     /// Why the problem exists, as a clause that can follow "because".
     pub cause: Option<String>,
     /// How to fix the problem, if running the command is not enough.
@@ -279,6 +281,13 @@ impl CheckReading {
     fn with_remedy(mut self, remedy: &str) -> Self {
         if let Some(advice) = &mut self.advice {
             advice.remedy = Some(remedy.to_owned());
+        }
+        self
+    }
+
+    fn with_messages(mut self, ids: Vec<Uuid>) -> Self {
+        if let Some(advice) = &mut self.advice {
+            advice.messages = ids;
         }
         self
     }
