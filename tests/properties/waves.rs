@@ -250,13 +250,14 @@ async fn send_the_rest(db: &TestDatabase, service: &mut LivingService<'_>) {
         .await;
     service.work().await;
 
+    let mut last_round = None;
     for _ in 0..MAX_LENGTH {
         let replay = service.work_beside(change(db, REPLAY).spawn()).await;
         if replay.status == EXIT_OK && db.scalar("SELECT count(*) = 0 FROM wh_outbox").await {
             return;
         }
-        change(db, "unpark --all").run();
+        last_round = Some([replay, change(db, "unpark --all").run()]);
         service.work().await;
     }
-    panic!("some messages can't be sent");
+    panic!("some messages can't be sent: {last_round:#?}");
 }

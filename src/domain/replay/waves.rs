@@ -2,7 +2,7 @@
 //!
 //! A *wave* is a run of messages whose ids ascend. Only one wave of a stream is due at a time. The
 //! later ones are [set aside](crate::domain::claim_window), so that they take no place in the claim's
-//! window. Each has [its own time](schedule), so that they go in order if the replay is killed.
+//! window. Each has [its own time](schedule_stream), so that they go in order if the replay is killed.
 //!
 //! Their mark is a `lease_expiry` that is [`MARK_OFFSET`] before their schedule. So it is void as
 //! soon as anyone gives the row another time, even with SQL.
@@ -202,7 +202,7 @@ fn split_into_waves(messages: &[LineEntry]) -> Vec<Vec<&LineEntry>> {
 
 /// Gives the later waves of a stream times at which the service sends them one by one. Returns only
 /// the rows that need a new time, because a stream's waves would otherwise be rewritten at each step.
-pub fn schedule(later: &[LineEntry]) -> Vec<(Uuid, Duration)> {
+fn schedule(later: &[LineEntry]) -> Vec<(Uuid, Duration)> {
     let waves = split_into_waves(later);
     let count = u32::try_from(waves.len()).unwrap_or(u32::MAX);
     let gap = WAVE_GAP.min(MAX_SPAN / count.max(1));
@@ -230,6 +230,14 @@ pub fn schedule(later: &[LineEntry]) -> Vec<(Uuid, Duration)> {
         previous = Some(time);
     }
     additions
+}
+
+/// Schedules a whole stream to which a chunk has added messages. A wave whose turn has come counts
+/// too, because the replay may be killed before it releases that one.
+pub fn schedule_stream(line: &[LineEntry]) -> Vec<(Uuid, Duration)> {
+    let ahead = &line[..line.len() - later_waves(line).len()];
+    let first_waiting = ahead.iter().position(LineEntry::is_in_wave);
+    schedule(&line[first_waiting.unwrap_or(ahead.len())..])
 }
 
 /// Decides how the waves of a stream go on, or why they can't.
@@ -362,6 +370,19 @@ mod tests {
                 "{stream}"
             );
             assert_eq!(digits(step.release), released, "{stream}");
+        }
+    }
+
+    #[test]
+    fn new_waves_follow_one_that_is_yet_to_be_released() {
+        for (stream, expected) in [
+            ("3 2 1", [(2, 120), (1, 145)]),
+            ("3w 2 1", [(2, 145), (1, 170)]),
+            ("2w 3 1", [(3, 120), (1, 145)]),
+        ] {
+            let times = schedule_stream(&line(stream)).into_iter();
+            let seconds = times.map(|(id, wait)| (id.as_u128(), wait.as_secs()));
+            assert_eq!(Vec::from_iter(seconds), expected, "{stream}");
         }
     }
 

@@ -12,7 +12,7 @@ use crate::domain::change::PlannedItem;
 use crate::domain::effect::Effect;
 use crate::domain::objection::{Objection, ObjectionCode};
 use crate::domain::replay::late_types::LateTypes;
-use crate::domain::replay::waves::{LineEntry, LineState, NO_WAVES, later_waves, schedule};
+use crate::domain::replay::waves::{LineEntry, LineState, NO_WAVES, later_waves, schedule_stream};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::operator::waves::count_returned;
@@ -148,7 +148,7 @@ impl WaveRules<'_> {
                 needing_waves.contains(stream) || line.iter().any(LineEntry::is_in_wave);
             has_waves && !later_waves(line).is_empty()
         });
-        let times = lines.values().flat_map(|line| schedule(later_waves(line)));
+        let times = lines.values().flat_map(|line| schedule_stream(line));
         waves::hold(tx, &Vec::from_iter(times)).await?;
         Ok(lines.into_keys().collect())
     }
