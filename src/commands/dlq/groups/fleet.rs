@@ -287,9 +287,14 @@ impl FleetGroup {
                 .shares
                 .iter()
                 .filter(|other| other.profile == share.profile);
-            parts.push(match in_profile.count() {
-                1 => format!("{} {}", share.profile, share.count()),
-                _ => format!("{}/{} {}", share.profile, share.service, share.count()),
+            let name = match in_profile.count() {
+                1 => share.profile.clone(),
+                _ => format!("{}/{}", share.profile, share.service),
+            };
+            parts.push(match share.count() {
+                // Only queued messages have the error there.
+                0 => name,
+                count => format!("{name} {count}"),
             });
         }
         parts.join(", ")

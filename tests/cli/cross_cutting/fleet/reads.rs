@@ -366,4 +366,8 @@ async fn the_deploy_gate_gives_no_all_clear_for_a_database_that_is_down() {
     let mut screens = Screens::new();
     screens.add(&gate("shop").expect_status(0));
     screens.add(&gate("broken").expect_status(3));
+
+    let failing = Row::outbox().at("-1m").attempts(2).failed("Disk full");
+    shop.orders.insert(failing.scheduled_in("1m")).await;
+    screens.add(&gate("shop").expect_status(12));
 }
