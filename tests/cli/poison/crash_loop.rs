@@ -17,7 +17,7 @@ async fn insert_killed(db: &TestDatabase) -> Uuid {
 }
 
 async fn insert_running(db: &TestDatabase, attempts: i32, holder: Uuid) -> Uuid {
-    let row = Row::inbox().at("-5m").attempts(attempts);
+    let row = Row::inbox().at("-2m").attempts(attempts);
     db.insert(row.leased_by(holder, "5m")).await
 }
 
@@ -74,7 +74,7 @@ async fn the_event_that_has_just_left_the_inbox_is_named_too(db: TestDatabase) {
         db.insert(Row::deduplication(event, 1)).await;
         events.push(event);
     }
-    let waiting = Row::inbox().id(events[2]).stream(stream).at("-5m");
+    let waiting = Row::inbox().id(events[2]).stream(stream).at("-2m");
     db.insert(waiting.attempts(2).leased_by(holder, "5m")).await;
 
     for line in ["overview", "poison list"] {
